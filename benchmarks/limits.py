@@ -195,6 +195,11 @@ def _prepare_large_lock_file(setup: Setup) -> tuple[str, ...]:
     return ("--offline",)
 
 
+def _prepare_blank_lines(setup: Setup) -> tuple[str, ...]:
+    (setup.directory / LOCK_FILE).write_bytes(b"\n" * 32 * MIB)
+    return ("--offline",)
+
+
 def _prepare_many_hashes(setup: Setup) -> tuple[str, ...]:
     setup.write_lock_file("one", hashes=tuple(f"zh:{number:064x}" for number in range(40_000)))
     return ("--offline",)
@@ -225,6 +230,7 @@ SCENARIOS: Final[dict[str, tuple[str, Scenario]]] = {
     "many-approvals": ("10,000 hashes and 6,000 approvals", _prepare_many_approvals),
     "many-values": ("an 8 MiB version list", _prepare_large_version_list),
     "large-lock-file": ("a 32 MiB lock file (rejected)", _prepare_large_lock_file),
+    "blank-lines": ("a lock file of 32 MiB of blank lines (rejected)", _prepare_blank_lines),
     "many-hashes": ("40,000 locked hashes", _prepare_many_hashes),
     "many-providers": ("a lock file of 20,000 providers", _prepare_many_providers),
     "large-policy": ("a policy of 1 MiB", _prepare_large_policy),

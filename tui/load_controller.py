@@ -199,14 +199,9 @@ class LoadController:
             await self.poll()
 
     async def poll_before_quitting(self) -> None:
-        """Wait for a confirmed write to finish. Then poll, so that the exit code is not that of the old files."""
-        try:
-            async with self._poll_lock:
-                await self.poll(may_ask=False)
-        except asyncio.CancelledError:
-            # A second request to quit does not wait. The files may have changed, so the result must not pass.
-            self._set_freshness(Freshness.RELOADING)
-            raise
+        """Look for edits once more, so that the exit code is not that of the old files."""
+        async with self._poll_lock:
+            await self.poll(may_ask=False)
 
     async def poll(self, *, may_ask: bool = True) -> None:
         """Wait for any running load, and then reload if an input has changed on disk."""

@@ -12,6 +12,7 @@ from msgspec import Struct
 
 from lockwarden.core.http.exchanges import HttpResponse, get_content_encoding, get_content_length, iter_body
 from lockwarden.core.http.server_messages import (
+    MIN_SECRET_LENGTH,
     WITHHELD,
     contains_secret,
     extract_server_message,
@@ -21,6 +22,7 @@ from lockwarden.core.http.transport.content_encoding import EncodingError, Trunc
 from lockwarden.core.system.budget import get_current_budget
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, Stage
+from lockwarden.core.values.secret import Secret
 from lockwarden.core.values.urls import redact_url
 
 _OK: Final = 200
@@ -48,6 +50,8 @@ class HttpDocument(Struct, frozen=True, kw_only=True):
     """Whether the final request carried a token or password."""
     server_message: str = ""
     """The server's untrusted error message, truncated and redacted. Empty for a 200."""
+    secrets: tuple[Secret, ...] = ()
+    """The credentials that the body may echo. Text from the body must not be shown if it contains one."""
 
     @property
     def media_type(self) -> str:
@@ -93,6 +97,7 @@ async def read_document(
         redirects=reply.redirects,
         credentials_sent=credentials_sent,
         server_message=server_message,
+        secrets=tuple(Secret(secret) for secret in secrets if len(secret) >= MIN_SECRET_LENGTH),
     )
 
 

@@ -110,6 +110,7 @@ class LockScanner:
             start, end = match.span(group)
             match group:
                 case "comment":
+                    self.count(1, start)  # Its position is recorded, which costs as much memory as a token.
                     position = self.comments[start] = self._find_comment_end(start)
                 case "heredoc":
                     raise LockFileSyntaxProblem(

@@ -135,7 +135,7 @@ def _check_unchanged(path: Path, expected: bytes | None, *, follow_links: bool =
 
 
 def _build_changed_error(path: Path, change: str) -> FileChangedError:
-    return FileChangedError(f"{path} {change}, so nothing was written", hint=_RELOAD_HINT)
+    return FileChangedError(f"{path} {change}, so it was not written", hint=_RELOAD_HINT)
 
 
 def walk_up(directory: Path, top: Path | None = None) -> Iterator[Path]:

@@ -97,7 +97,7 @@ def send_random_keys(
                     raise AssertionError(sent[-30:]) from show_internal_error.call_args.args[0]
             await d.handled()
 
-    with patch.object(app, "stop_and_exit"), patch.object(app, "show_internal_error") as show_internal_error:
+    with patch.object(app.quitter, "_start"), patch.object(app, "show_internal_error") as show_internal_error:
         drive(app, scenario, size=size, settled=False)
     assert not show_internal_error.called
     assert not app.crash_reason

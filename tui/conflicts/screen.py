@@ -16,6 +16,7 @@ from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import RESOLVING_BINDINGS
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.state.resolving import ConflictState, list_candidate_versions, with_selected
+from lockwarden.tui.state.write_status import BEING_WRITTEN
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.line_list import LineList
 from lockwarden.tui.widgets.notice import Notice
@@ -59,6 +60,7 @@ class ConflictList(LineList[int]):
 
 _SIDE_BY_SIDE_WIDTH: Final = 110
 _ACTIONS_REQUIRING_AUDIT: Final = frozenset({"take", "take_all", "diff", "write"})
+_ACTIONS_READING_THE_CONFLICT: Final = _ACTIONS_REQUIRING_AUDIT | {"read_again"}
 
 
 class ConflictScreen(BaseScreen):
@@ -109,6 +111,8 @@ class ConflictScreen(BaseScreen):
 
     def explain_disabled(self, action: str) -> str:
         state, name = self.state, action.partition("(")[0]
+        if name in _ACTIONS_READING_THE_CONFLICT and self.lockwarden.write_status is not None:
+            return BEING_WRITTEN
         if name in _ACTIONS_REQUIRING_AUDIT and (state.resolved_file is None or state.placeholder is not None):
             return "the conflicting versions have not been audited yet"
         match name:

@@ -45,7 +45,7 @@ class MirrorUpgrade(NamedTuple):
 
     pending: PendingBuilds
     plan: Callable[[AssumedApprovals], Awaitable[UpgradePlan]]
-    save: Callable[[Sequence[FixedFile], Sequence[FileEdit]], object]
+    write: Callable[[Sequence[FixedFile], Sequence[FileEdit]], object]
     show_refusals: Callable[[FixResult], object]
     cancel: Callable[[], object]
 
@@ -110,7 +110,7 @@ def _locks_unselected_package(plan: UpgradePlan, pending: PendingBuilds, compare
     return False
 
 
-async def confirm_upgrade(
+async def build_upgrade_preview(
     screen: BaseScreen,
     mirror: SourceSpec,
     compared: MirrorReview,
@@ -119,8 +119,8 @@ async def confirm_upgrade(
     plan: UpgradePlan,
     rules: RuleEdits,
     compare_files: CompareFiles,
-) -> bool:
-    """Preview the approvals, the lock files and the constraints together. Must run in a worker."""
+) -> MirrorPreviewScreen:
+    """Preview the approvals, the lock files and the constraints together."""
     app, rule_edits = screen.lockwarden, (*rules.approvals, *rules.policies)
     lock_files = [(file.result.path, file.before or b"", file.after or b"") for file in plan.files]
     constraints = [(edit.path, edit.before, edit.after) for edit in list_configuration_edits(plan.files)]
@@ -135,9 +135,7 @@ async def confirm_upgrade(
     )
     other_diffs = (*compute_file_diffs(constraints), *diff_with_names(rule_edits))
     raw = (*compute_file_diffs(lock_files), *other_diffs)
-    return await screen.app.push_screen_wait(
-        MirrorPreviewScreen(approval, preview, raw, notes=notes, rule_edits=other_diffs)
-    )
+    return MirrorPreviewScreen(approval, preview, raw, notes=notes, rule_edits=other_diffs)
 
 
 def _propose_files(plan: UpgradePlan, pending: PendingBuilds) -> Iterator[ProposedFile]:

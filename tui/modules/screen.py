@@ -34,6 +34,7 @@ from lockwarden.tui.state.modules import (
     select_next_finding,
     with_selected,
 )
+from lockwarden.tui.state.write_status import BEING_WRITTEN
 from lockwarden.tui.widgets.activity_line import ActivityLine
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.line_list import LineList
@@ -145,6 +146,8 @@ class ModulesScreen(BaseScreen):
         if state.placeholder is not None and action in {"diff", "accept", "accept_all", "pin", "pin_all"}:
             return "no module calls are listed"
         match action:
+            case "accept" | "accept_all" | "pin" | "pin_all" if self.lockwarden.write_status is not None:
+                return BEING_WRITTEN
             case "ask" if state.query_progress is not None:
                 return "sources are being queried; press ⟨modules back⟩ to cancel"
             case "diff" if state.fetching:

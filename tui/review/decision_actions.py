@@ -116,6 +116,10 @@ class DecisionActions:
         """Return whether `action`, which is "undo" or "redo", applies to a step in several roots."""
         return bool(self._find_shared_undo() if action == "undo" else self._find_shared_redo())
 
+    def can_undo(self) -> bool:
+        review = self._app.session.review
+        return self.has_shared_step("undo") or (review is not None and bool(review.decisions.past))
+
     def undo(self) -> bool:
         """Undo the last decision. Return False if there is none."""
         review = self._app.session.review

@@ -1,6 +1,6 @@
 """The base class for screens with status messages and actions that can be disabled."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from textual import events
 from textual.reactive import Reactive
@@ -10,6 +10,7 @@ from textual.widget import Widget
 from lockwarden.tui.render.hints import expand_keys, render_hint_text, use_keys_of
 from lockwarden.tui.screens.lifecycle import GuardedScreen
 from lockwarden.tui.screens.review_app import ReviewApp, get_review_app
+from lockwarden.tui.state.write_status import WriteStatus, describe_write
 from lockwarden.tui.widgets.notice import Notice
 
 
@@ -30,11 +31,44 @@ class BaseScreen(GuardedScreen[None]):
         super().__init__()
         self._disabled_notice = ("", "")
         """The disabled action and reason currently displayed, or empty strings."""
+        self._close_on_resume: Callable[[], None] | None = None
         apply_width_class(self)
 
     @property
     def lockwarden(self) -> ReviewApp:
         return get_review_app(self)
+
+    def on_mount(self) -> None:
+        self.follow("write_status", self._show_write_status, init=self.lockwarden.write_status is not None)
+
+    def _show_write_status(self, previous: WriteStatus | None, status: WriteStatus | None) -> None:
+        # An older message would cover the progress. The reason for a key that has just been refused must stay.
+        has_started = previous is None and status is not None
+        refused_action, _ = self._disabled_notice
+        if has_started and not refused_action:
+            self.hide_message()
+        for line in self.query_children(Notice):
+            line.show_progress(describe_write(status))
+        if previous is None or status is None or previous.is_reloading != status.is_reloading:
+            self.refresh_bindings()
+
+    def close_when_on_top(self, on_closed: Callable[[], object] | None = None) -> None:
+        """Close the screen once its write has ended. By then, the user may have opened the help above it."""
+
+        def close() -> None:
+            self._close_on_resume = None
+            self.dismiss(None)
+            if on_closed is not None:
+                on_closed()
+
+        if self.is_on_top:
+            close()
+        else:
+            self._close_on_resume = close
+
+    def on_screen_resume(self) -> None:
+        if self._close_on_resume is not None and self.is_on_top:
+            self._close_on_resume()
 
     def explain_disabled(self, action: str) -> str:  # noqa: ARG002 - used by subclasses
         """Return why an action is disabled, or an empty string. May contain key placeholders such as ⟨undo⟩."""

@@ -114,7 +114,7 @@ def build_empty_placeholder(lock_file: LockFile) -> Placeholder:
 def build_crash_placeholder(error: BaseException) -> Placeholder:
     """Describe a bug in Lockwarden, as opposed to invalid input."""
     message = f"{type(error).__name__}: {error}"
-    hint = "nothing was written. Please report this bug, with the log that LOCKWARDEN_LOG=FILE writes"
+    hint = "please report this bug, with the log that LOCKWARDEN_LOG=FILE writes"
     return _build_failure("Internal error", "internal error", (message, hint))
 
 

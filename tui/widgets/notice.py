@@ -32,6 +32,8 @@ class Notice(Static):
         self._covers_border = covers_border
         self._timer: Timer | None = None
         self.message = ""
+        self.progress = ""
+        """Shown whenever there is no message. Neither a key nor the timer hides it."""
         self.display = covers_border
 
     def show_message(self, message: str, seconds: float) -> None:
@@ -49,15 +51,23 @@ class Notice(Static):
         if self.message:
             self._set_message("")
 
+    def show_progress(self, progress: str) -> None:
+        if progress != self.progress:
+            self.progress = progress
+            self._draw()
+
     def _set_message(self, message: str) -> None:
         self.message = message
-        text = render_plain(message)
+        self._draw()
+
+    def _draw(self) -> None:
+        text = render_plain(self.message or self.progress)
         keeps_height = self.size.height == 1 and text.cell_length <= self.size.width
         self.update(text, layout=not keeps_height)
-        self.display = self._covers_border or bool(message)
+        self.display = self._covers_border or bool(self.message or self.progress)
 
     def render_lines(self, crop: Region) -> list[Strip]:
         """Without any lines, Textual paints the widgets underneath."""
-        if not self.message:
+        if not self.message and not self.progress:
             return []
         return super().render_lines(crop)

@@ -1,6 +1,7 @@
 """Tell an outage from a lasting problem, so that a scheduled job knows whether to keep its previous result."""
 
 from collections.abc import Sequence
+from typing import Final
 
 from lockwarden.core.evidence.causes import is_outage
 from lockwarden.core.evidence.source_answers import Audit
@@ -8,6 +9,8 @@ from lockwarden.core.fix.jobs import FixJob
 from lockwarden.core.fix.model import EntryFix
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode
+
+_UNRELATED_TO_OUTAGES: Final = frozenset({ProblemCode.CHANGE_NEAR_NAME, ProblemCode.MIRROR_NOT_QUERIED})
 
 
 def has_outage(jobs: Sequence[FixJob], exit_code: ExitCode) -> bool:
@@ -30,7 +33,7 @@ def has_outage(jobs: Sequence[FixJob], exit_code: ExitCode) -> bool:
 
 
 def _may_warn_about_outage(fix: EntryFix) -> bool:
-    return bool(fix.warnings) or any(problem.code is not ProblemCode.MIRROR_NOT_QUERIED for problem in fix.problems)
+    return bool(fix.warnings) or any(problem.code not in _UNRELATED_TO_OUTAGES for problem in fix.problems)
 
 
 def _audit_has_outage(audit: Audit) -> bool:

@@ -13,6 +13,7 @@ from typing import Any, Final
 from urllib.parse import quote
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.causes import GONE_STATUSES
@@ -22,7 +23,7 @@ from lockwarden.core.http.access_hints import find_responding_proxy, get_access_
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.retries import RetryBudget
-from lockwarden.core.http.server_messages import drop_generic_not_found, quote_server_message
+from lockwarden.core.http.server_messages import WITHHELD, contains_secret, drop_generic_not_found, quote_server_message
 from lockwarden.core.http.signed_links import Relist
 from lockwarden.core.sources.package_task import PackageEvidence, PackageTask, fetch_package_evidence
 from lockwarden.core.sources.protocols.discovery import (
@@ -105,7 +106,14 @@ class _VersionsResponse(Struct, frozen=True, dict=True):
     @cached_property
     def versions(self) -> VersionList:
         """The parsed body. Raises BodyError."""
-        return read_versions(self.document.body)
+        versions = read_versions(self.document.body)
+        return replace(versions, warnings=tuple(map(self._withhold_credentials, versions.warnings)))
+
+    def _withhold_credentials(self, warning: str) -> str:
+        """Unlike an error message, any other warning stays whole, because the user must be able to follow its links."""
+        if contains_secret(warning, [secret.expose() for secret in self.document.secrets]):
+            return WITHHELD
+        return warning
 
 
 class RegistryListings:

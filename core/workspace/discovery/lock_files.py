@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import itertools
 import os
+import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
@@ -415,14 +417,17 @@ def _build_failed_result(error: LockFileError) -> LoadedLockFile:
     return LoadedLockFile(path=error.path, lock_file=None, problems=convert_lock_file_error(error))
 
 
+def _select_lines(text: str, numbers: set[int]) -> dict[int, str]:
+    """Splitting the text would double the memory that a huge file takes."""
+    lines = itertools.islice(re.finditer(r"^.*", text, re.MULTILINE), max(numbers))
+    return {number: line[0] for number, line in enumerate(lines, start=1) if number in numbers}
+
+
 def convert_lock_file_error(error: LockFileError) -> tuple[Problem, ...]:
     """Convert an error to problems, with line numbers where known."""
     if isinstance(error, LockFileInvalidError):
-        lines = error.text.split("\n", max(diagnostic.line for diagnostic in error.diagnostics))
-        return tuple(
-            _convert_diagnostic(diagnostic, "".join(lines[diagnostic.line - 1 : diagnostic.line]))
-            for diagnostic in error.diagnostics
-        )
+        lines = _select_lines(error.text, {diagnostic.line for diagnostic in error.diagnostics})
+        return tuple(_convert_diagnostic(item, lines.get(item.line, "")) for item in error.diagnostics)
     return (
         Problem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=error.message, hint=error.hint),
     )

@@ -31,7 +31,7 @@ def save_lock_file(path: Path, data: PermittedContent, *, expected: bytes) -> No
             if _resolve_unchanged(path, expected) != target:
                 raise LockFileChangedError(
                     f"a symlink changed during the save and {path} now points to a different file, so "
-                    "nothing was written",
+                    "it was not written",
                     hint=_RELOAD_HINT,
                 )
             temporary.replace(target)
@@ -55,8 +55,8 @@ def _resolve_unchanged(path: Path, expected: bytes) -> Path:
         actual = read_lock_file_bytes(target)
     except (OSError, RuntimeError, LockFileError) as error:
         raise LockFileChangedError(
-            f"{path} is no longer readable, so nothing was written: {describe_os_error(error)}", hint=_RELOAD_HINT
+            f"{path} is no longer readable, so it was not written: {describe_os_error(error)}", hint=_RELOAD_HINT
         ) from error
     if actual != expected:
-        raise LockFileChangedError(f"{path} has changed since it was read, so nothing was written", hint=_RELOAD_HINT)
+        raise LockFileChangedError(f"{path} has changed since it was read, so it was not written", hint=_RELOAD_HINT)
     return target

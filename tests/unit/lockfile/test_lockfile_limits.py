@@ -10,8 +10,8 @@ from builders.tables import table
 
 from lockwarden.core.lockfile import tokens
 from lockwarden.core.lockfile.grammar import MAX_PROBLEMS
-from lockwarden.core.lockfile.read import MAX_BYTES
-from lockwarden.core.lockfile.summaries import MAX_ERRORS
+from lockwarden.core.lockfile.read import MAX_BYTES, refuse_oversize
+from lockwarden.core.lockfile.summaries import MAX_ERRORS, LockFileSummary
 from lockwarden.core.lockfile.tokens import MAX_STRING
 from lockwarden.core.values.errors import LockFileError
 
@@ -71,3 +71,16 @@ def test_validation_stops_after_too_many_errors() -> None:
 def test_rejected_input_uses_bounded_memory(text: str) -> None:
     with assert_peak_memory(2 * MIB):
         assert problems(text)
+
+
+@table("last_line", [b"\n", b" "])
+def test_line_limit_applies_before_parsing(last_line: bytes) -> None:
+    refuse_oversize(b"\n" * 999_999 + last_line, "lock")
+    with pytest.raises(LockFileError, match="1,000,000 lines"):
+        parse(b"\n" * 1_000_000 + last_line, path="lock")
+
+
+def test_block_comments_count_as_tokens(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(tokens, "MAX_WORDS", 100)
+    assert len(read(f"{'/**/' * 20}\n{WIDGET}}}\n").providers) == 1
+    assert problems("/**/" * 101)[0].summary is LockFileSummary.FILE_TOO_LARGE

@@ -51,6 +51,12 @@ def test_module_lock_round_trips() -> None:
     assert len(read_module_lock(extended).modules) == 3
 
 
+def test_line_limit() -> None:
+    assert read_module_lock(b"\n" * 1_000_000).modules == ()
+    with pytest.raises(ModuleLockError):
+        read_module_lock(b"\n" * 1_000_001)
+
+
 def test_entry_h1_is_directory_hash() -> None:
     module = LockedModule(source="s", files=(("main.tf", EMPTY),), by="x", at=AT)
     # printf '%s  main.tf\n' e3b0…b855 | sha256sum | xxd -r -p | base64

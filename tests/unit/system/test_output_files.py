@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import resource
 import stat
 import tempfile
 import threading
@@ -221,3 +222,30 @@ def test_planted_link_to_the_device_directory_is_refused(tree: Path) -> None:
     (tree / "reports").symlink_to("/dev")
     with pytest.raises(SaveError):
         write(Path("reports/null"))
+
+
+def test_failed_write_in_place_says_that_the_old_content_is_lost(tree: Path, victim: Path) -> None:
+    (tree / "report").write_bytes(ORIGINAL)
+    limits = resource.getrlimit(resource.RLIMIT_FSIZE)
+    resource.setrlimit(resource.RLIMIT_FSIZE, (3, limits[1]))
+    try:
+        with pytest.raises(SaveError) as outside:
+            write(victim)
+        with pytest.raises(SaveError) as inside:
+            write("report")
+    finally:
+        resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+
+    assert victim.read_bytes() == REPORT[:3]
+    assert "is lost" in outside.value.message
+    assert (tree / "report").read_bytes() == ORIGINAL
+    assert "is lost" not in inside.value.message
+
+
+@pytest.mark.usefixtures("file_permissions")
+def test_write_protected_file_is_not_called_lost(tree: Path, victim: Path) -> None:
+    victim.chmod(0o444)
+    with pytest.raises(SaveError) as caught:
+        write(victim)
+    assert victim.read_bytes() == ORIGINAL
+    assert "is lost" not in caught.value.message

@@ -1,0 +1,38 @@
+"""A registry's `warnings` reach the report whole, unless they echo the token."""
+
+import json
+from urllib.parse import quote
+
+import pytest
+
+from lockwarden.demo.world import Response
+
+HONEST = "Retired. The token scopes are at https://wiki.example.test/view?pageId=81234 for now."
+
+
+def list_reported(project, token, warnings):
+    world = project.publish("old")
+
+    def respond(host, path, _headers):
+        response = world.respond(host, path)
+        if path.endswith("/versions"):
+            return Response.from_json({**json.loads(response.body), "warnings": warnings})
+        return response
+
+    project.server.serve(respond)
+    arguments = ("check", "--format=json")
+    result = project.lockwarden.run(*arguments, folder=project.directory, TF_TOKEN_registry_terraform_io=token)
+    assert "registry-warning" in result.out
+    return result.out + result.err
+
+
+@pytest.mark.parametrize("token", ["8-chars!", "a-long/and+made-up-token-value"])
+@pytest.mark.parametrize("encode", [str, quote], ids=["plain", "percent-encoded"])
+def test_only_the_warning_with_the_token_is_withheld(project, token, encode):
+    output = list_reported(project, token, [f"Bearer {encode(token)} expires soon", HONEST])
+    assert encode(token) not in output
+    assert HONEST in output
+
+
+def test_token_that_is_an_ordinary_word_does_not_hide_an_honest_warning(project):
+    assert HONEST in list_reported(project, "token", [HONEST])

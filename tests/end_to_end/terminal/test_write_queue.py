@@ -1,0 +1,535 @@
+"""Every writer of the TUI against a stalled and a failing disk: a confirmed write finishes, or says why not."""
+
+import errno
+import os
+import subprocess
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1
+from end_to_end.support.tui.hint_following import confirm, open_repository
+from end_to_end.support.tui.live_review import POLICY
+from fakes.driver import PATIENCE, drive
+from fakes.modules import configuration, modules_app, open_modules_screen
+
+from lockwarden.tui.mirrors.screen import MirrorScreen
+from lockwarden.tui.review.screen import ReviewScreen
+from lockwarden.tui.screens.approval import ApprovalScreen
+from lockwarden.tui.screens.choice import QuitScreen
+from lockwarden.tui.screens.confirm import ConfirmScreen
+from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.help import HelpScreen
+from lockwarden.tui.screens.version_picker import VersionPickerScreen
+from lockwarden.tui.state.write_status import BEING_WRITTEN
+from lockwarden.tui.widgets.notice import Notice
+
+ROOTS = ("billing", "network")
+NO_SPACE = os.strerror(errno.ENOSPC)
+
+
+@dataclass
+class Disk:
+    """Stalls or fails the `fsync` of the files that are being saved below `top`."""
+
+    top: Path = Path()
+    is_stalled: bool = False
+    room: int | None = None
+    """How many more files fit."""
+    error: Exception = field(default_factory=lambda: OSError(errno.ENOSPC, NO_SPACE))
+    is_waiting: threading.Event = field(default_factory=threading.Event)
+    resumed: threading.Event = field(default_factory=threading.Event)
+
+    def sync(self, descriptor):
+        if not self._is_being_saved(descriptor):
+            return
+        if self.is_stalled:
+            self.is_waiting.set()
+            assert self.resumed.wait(PATIENCE)
+        if self.room == 0:
+            raise self.error
+        if self.room is not None:
+            self.room -= 1
+
+    def _is_being_saved(self, descriptor):
+        for path in self.top.rglob("*.tmp"):
+            with suppress(FileNotFoundError):
+                if os.path.samestat(path.stat(), os.fstat(descriptor)):
+                    return True
+        return False
+
+    def read(self):
+        paths = (path for path in self.top.rglob("*") if path.is_file() and ".git" not in path.parts)
+        return {path.relative_to(self.top).as_posix(): path.read_bytes() for path in paths}
+
+    def list_changed(self, before):
+        return {name for name, _ in self.read().items() ^ before.items()}
+
+
+@pytest.fixture
+def disk(project, monkeypatch):
+    disk = Disk(top=project.directory)
+    monkeypatch.setattr(os, "fsync", disk.sync)
+    yield disk
+    disk.resumed.set()
+
+
+# Each of these prepares a repository, and returns a function that runs a scenario in its TUI.
+
+
+def clean(project):
+    return open_repository(project, "old", "new").open
+
+
+def pinned(project):
+    return open_repository(project, "old", pinned="old").open
+
+
+def planted(project):
+    repository = open_repository(project, "old")
+    for root in ROOTS:
+        repository.lock(root, "old", PLANTED_H1)
+    project.commit()
+    return repository.open
+
+
+def deleted(project):
+    repository = open_repository(project, "old")
+    repository.add_root("stays")
+    project.commit()
+    for root in ROOTS:
+        repository.delete(f"{root}/{LOCK_FILE}")
+    return repository.open
+
+
+def conflicted(project):
+    repository = open_repository(project, "old", "new", "newest")
+    for branch, release in (("theirs", "new"), ("ours", "newest")):
+        repository.git("checkout", "-b", branch, "main")
+        for root in ROOTS:
+            repository.lock(root, release)
+        project.commit()
+    with pytest.raises(subprocess.CalledProcessError):
+        repository.git("merge", "theirs")
+    return repository.open
+
+
+def mirrored(project, *copies):
+    repository = open_repository(project, "old", "new", mirrored=copies or ["linux replaced"])
+    return lambda scenario: repository.open(scenario, source=("direct", MIRROR_URL))
+
+
+def mirrored_upgrade(project):
+    return mirrored(project, "old", "new, linux replaced")
+
+
+def with_modules(project):
+    directory = configuration(project.directory / "modules")
+    return lambda scenario: drive(modules_app(directory), scenario)
+
+
+async def give_reason(d):
+    await d.until(lambda: d.screen.focused is not None and not d.shows(ReviewScreen) and not d.shows(MirrorScreen))
+    await d.fill("a reason")
+    await d.press("enter")
+
+
+async def choose_latest(d):
+    await d.reach(VersionPickerScreen)
+    await d.press("home", "enter")
+
+
+async def settle(d):
+    await d.settle()
+
+
+async def trust_selected_mirror(d):
+    d.app.policy_controller.trust_mirror(d.app.session.sources[-1])
+    await d.until(lambda: not d.shows(ReviewScreen))
+
+
+async def reach_reason(d):
+    await d.reach(ApprovalScreen)
+
+
+async def reach_mirror(d):
+    await d.reach(MirrorScreen)
+    await d.settle()
+
+
+async def query_modules(d):
+    await open_modules_screen(d, "r")
+
+
+@dataclass
+class Writer:
+    prepare: Callable
+    steps: tuple
+    """Keys and functions that lead to the preview."""
+    key: str
+    """The key that would start the same write again."""
+    files: set[str]
+
+
+LOCK_FILES = {f"{root}/{LOCK_FILE}" for root in ROOTS}
+APPROVALS = ".lockwarden/approvals.hcl"
+WRITERS = {
+    "decisions": Writer(planted, ("n", "space", "w"), "w", LOCK_FILES),
+    "fix": Writer(planted, ("f",), "f", LOCK_FILES),
+    "upgrade": Writer(clean, ("u", choose_latest), "u", LOCK_FILES),
+    "restore": Writer(deleted, ("U",), "U", LOCK_FILES),
+    "conflict": Writer(conflicted, ("m", settle, "w"), "w", LOCK_FILES),
+    "pin": Writer(clean, ("K", "t", "y"), "t", {POLICY}),
+    "unpin": Writer(pinned, ("K", "T"), "T", {POLICY}),
+    "deny a version": Writer(clean, ("X", give_reason), "X", {POLICY}),
+    "deny a key": Writer(clean, ("K", "X", give_reason), "X", {POLICY}),
+    "trust a mirror": Writer(lambda project: mirrored(project, "old"), (trust_selected_mirror, "y"), "s", {POLICY}),
+    "approve a hash": Writer(planted, ("n", "R", give_reason), "R", {APPROVALS}),
+    "approve a mirror": Writer(
+        mirrored, ("C", settle, "a", reach_reason, give_reason), "a", {*LOCK_FILES, APPROVALS, POLICY}
+    ),
+    "upgrade to a mirror's build": Writer(
+        mirrored_upgrade,
+        ("u", choose_latest, reach_mirror, "A", "a", reach_reason, give_reason),
+        "u",
+        {*LOCK_FILES, APPROVALS, POLICY},
+    ),
+    "lock modules": Writer(with_modules, (query_modules, "A"), "A", {"modules/.lockwarden/modules.hcl"}),
+    "pin modules": Writer(with_modules, (query_modules, "P"), "P", {"modules/infra/prod/main.tf"}),
+}
+every_writer = pytest.mark.parametrize("writer", WRITERS.values(), ids=WRITERS)
+
+
+async def preview(d, writer):
+    for step in writer.steps:
+        if isinstance(step, str):
+            await d.press(step)
+        else:
+            await step(d)
+    await d.reach(FileDiffScreen)
+
+
+async def confirm_on_stalled_disk(d, disk):
+    disk.is_stalled = True
+    await d.press("y")
+    await d.until(disk.is_waiting.is_set)
+
+
+async def hit(d, *keys):
+    """Unlike `press`, this does not wait for a preview, which itself may be waiting for the write."""
+    for key in keys:
+        d.hit(key)
+        await d.handled()
+
+
+async def return_to_review(d):
+    while not d.shows(ReviewScreen):
+        await hit(d, "escape")
+
+
+def read_progress(d):
+    return [notice.progress for screen in d.app.screen_stack for notice in screen.query(Notice) if notice.progress]
+
+
+@every_writer
+def test_keys_do_not_stop_a_stalled_write_and_undo_reverts_it(project, disk, writer):
+    run = writer.prepare(project)
+    before = disk.read()
+
+    async def scenario(d):
+        await preview(d, writer)
+        await confirm_on_stalled_disk(d, disk)
+        await d.until_shown(f"0 of {len(writer.files)} done")
+        assert "press a" not in d.prose.lower() or not d.shows(MirrorScreen)
+
+        await hit(d, writer.key)
+        await return_to_review(d)
+        await hit(d, "z")
+        assert (d.shows(ReviewScreen), d.message) == (True, BEING_WRITTEN)
+
+        disk.resumed.set()
+        await d.settle()
+        await return_to_review(d)
+        assert disk.list_changed(before) == writer.files
+        assert not read_progress(d)
+
+        await d.press("z")
+        await confirm(d)
+        assert disk.read() == before
+
+    run(scenario)
+
+
+@every_writer
+def test_quitting_waits_for_a_stalled_write(project, disk, writer):
+    run = writer.prepare(project)
+    before = disk.read()
+
+    async def scenario(d):
+        await preview(d, writer)
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "ctrl+q")
+        await d.until_shown("then quitting")
+        assert d.app.return_value is None
+        disk.resumed.set()
+        await d.until(lambda: d.app.return_value is not None)
+        assert not list(d.app.write_queue.describe_unfinished())
+
+    run(scenario)
+    assert disk.list_changed(before) == writer.files
+
+
+@every_writer
+def test_quitting_stays_open_after_a_failed_write(project, disk, writer):
+    run = writer.prepare(project)
+    before = disk.read()
+
+    async def scenario(d):
+        await preview(d, writer)
+        disk.room = 0
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "ctrl+q")
+        disk.resumed.set()
+        await d.settle()
+        assert d.app.return_value is None
+        assert NO_SPACE in d.prose
+        assert not read_progress(d)
+        assert not d.app.files.history
+        (last_words,) = d.app.write_queue.describe_unfinished()
+        assert NO_SPACE in last_words
+
+    run(scenario)
+    assert disk.read() == before
+
+
+@every_writer
+def test_second_quit_stops_the_write_and_does_not_pass(project, disk, writer):
+    run = writer.prepare(project)
+    before, apps = disk.read(), []
+
+    async def scenario(d):
+        apps.append(d.app)
+        await preview(d, writer)
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "ctrl+q")
+        d.hit("ctrl+q")
+        await d.until(lambda: d.app.return_value is not None)
+        disk.resumed.set()
+
+    assert run(scenario) in {1, 2, 3}
+    assert len(disk.list_changed(before)) == len(apps[0].written) == 1
+    assert any(apps[0].write_queue.describe_unfinished()) == (len(writer.files) > 1)
+
+
+@pytest.mark.parametrize("name", [name for name, writer in WRITERS.items() if len(writer.files) > 1])
+def test_partly_failed_write_says_so_and_can_be_undone(project, disk, name):
+    run = WRITERS[name].prepare(project)
+    before = disk.read()
+
+    async def scenario(d):
+        await preview(d, WRITERS[name])
+        disk.room = 1
+        await confirm(d)
+        assert NO_SPACE in d.prose
+        assert "nothing was written" not in d.prose.lower()
+        assert len(disk.list_changed(before)) == 1
+
+        disk.room = None
+        await return_to_review(d)
+        # Undo first takes back the decisions that could not be written.
+        while not d.shows(FileDiffScreen):
+            await d.press("z")
+            await d.settle()
+        await confirm(d)
+        assert disk.read() == before
+
+    run(scenario)
+
+
+@every_writer
+def test_key_in_the_same_burst_as_the_confirmation_does_not_lose_the_write(project, disk, writer):
+    run = writer.prepare(project)
+    before = disk.read()
+
+    async def scenario(d):
+        await preview(d, writer)
+        d.hit("y", "q")
+        await d.until(lambda: disk.list_changed(before) == writer.files)
+
+    run(scenario)
+
+
+def test_undo_during_an_upgrade_does_not_revert_the_earlier_pin(project, disk):
+    run = clean(project)
+
+    async def scenario(d):
+        await preview(d, WRITERS["pin"])
+        await confirm(d)
+        await d.press("escape")
+        await preview(d, WRITERS["upgrade"])
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "z", "y")
+        disk.resumed.set()
+        await d.settle()
+
+    run(scenario)
+    assert "signing_key" in (project.directory / POLICY).read_text()
+    assert all('"1.1.0"' in project.read_lock(root) for root in ROOTS)
+
+
+def test_ban_that_is_typed_during_a_pin_keeps_both(project, disk):
+    run = clean(project)
+
+    async def scenario(d):
+        await preview(d, WRITERS["pin"])
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "escape", "X")
+        await d.fill("a reason")
+        await hit(d, "enter")
+        disk.resumed.set()
+        await confirm(d)
+
+    run(scenario)
+    policy = (project.directory / POLICY).read_text()
+    assert (policy.count("signing_key"), policy.count("deny {")) == (1, 1)
+
+
+@pytest.mark.parametrize(("name", "steps"), [("deny a version", ("X", "a", "enter")), ("unpin", ("T",))])
+def test_same_policy_edit_during_its_write_is_not_made_twice(project, disk, name, steps):
+    run = WRITERS[name].prepare(project)
+
+    async def scenario(d):
+        await preview(d, WRITERS[name])
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, *steps)
+        disk.resumed.set()
+        await d.settle()
+        assert d.shows(ConfirmScreen)
+        assert len(d.app.files.history) == 1
+
+    run(scenario)
+
+
+def test_filter_and_decisions_work_during_a_write_to_the_policy(project, disk):
+    run = planted(project)
+
+    async def scenario(d):
+        await preview(d, WRITERS["deny a version"])
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "space")
+        assert d.app.files.unwritten
+        await hit(d, "z")
+        assert not d.app.files.unwritten
+        await hit(d, "slash", *"sql")
+        assert d.state.filter.text == "sql"
+        disk.resumed.set()
+        await d.settle()
+        assert d.app.return_value is None
+
+    run(scenario)
+
+
+def test_quitting_asks_about_a_decision_that_was_made_during_the_write(project, disk):
+    run = planted(project)
+
+    async def scenario(d):
+        await preview(d, WRITERS["deny a version"])
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "space", "q")
+        disk.resumed.set()
+        await d.reach(QuitScreen)
+        assert d.app.return_value is None
+
+    run(scenario)
+
+
+@pytest.mark.parametrize("name", ["approve a mirror", "conflict"])
+def test_screen_closes_after_its_write_even_below_the_help(project, disk, name):
+    run = WRITERS[name].prepare(project)
+
+    async def scenario(d):
+        await preview(d, WRITERS[name])
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "question_mark")
+        disk.resumed.set()
+        await d.settle()
+        assert d.shows(HelpScreen)
+        await d.press("escape")
+        await d.reach(ReviewScreen)
+
+    run(scenario)
+
+
+def test_failed_approval_is_reported_after_the_user_has_left_its_screen(project, disk):
+    run = mirrored(project)
+
+    async def scenario(d):
+        await preview(d, WRITERS["approve a mirror"])
+        disk.room = 0
+        await confirm_on_stalled_disk(d, disk)
+        await return_to_review(d)
+        disk.resumed.set()
+        await d.reach(ConfirmScreen)
+        assert NO_SPACE in d.prose
+
+    run(scenario)
+
+
+@pytest.mark.parametrize("room", [None, 0], ids=["stalled", "full"])
+def test_undo_is_a_write_like_any_other(project, disk, room):
+    run = planted(project)
+    before = disk.read()
+
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        await confirm(d)
+        await d.press("z")
+        await d.reach(FileDiffScreen)
+        disk.room = room
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "z")
+        assert d.message == BEING_WRITTEN
+        await hit(d, "q")
+        disk.resumed.set()
+        await d.until(lambda: d.app.return_value is not None or d.shows(ConfirmScreen))
+        assert (d.app.return_value is None) == (room == 0)
+
+    run(scenario)
+    assert (disk.read() == before) == (room is None)
+
+
+def test_bug_during_a_write_ends_the_progress_and_the_wait_to_quit(project, disk):
+    run = planted(project)
+
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        disk.room, disk.error = 1, ZeroDivisionError()
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "q")
+        disk.resumed.set()
+        await d.settle()
+        assert d.app.return_value is None
+        assert not read_progress(d)
+        assert len(d.app.files.history[-1].files) == 1
+
+    run(scenario)
+
+
+def test_edit_during_a_write_of_decisions_does_not_say_that_nothing_was_written(project, disk):
+    run = planted(project)
+
+    async def scenario(d):
+        await preview(d, WRITERS["decisions"])
+        await confirm_on_stalled_disk(d, disk)
+        (waiting,) = disk.top.rglob("*.tmp")
+        project.write({f"{waiting.parent.name}/{LOCK_FILE}": project.read_lock(waiting.parent.name) + "# edited\n"})
+        disk.resumed.set()
+        await d.reach(ConfirmScreen)
+        assert "Only 1 of 2 files" in d.prose
+        assert "nothing was written" not in d.prose.lower()
+
+    run(scenario)

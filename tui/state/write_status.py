@@ -1,0 +1,44 @@
+"""What the write queue is doing, and which actions of the main screen must wait for it."""
+
+from typing import Final
+
+from msgspec import Struct
+
+BEING_WRITTEN: Final = "the files are still being written; try again when the write has finished"
+_NEED_LOCK_FILES: Final = frozenset({"accept", "accept_all", "decide", "edit", "redo", "restore", "undo", "write"})
+"""These act on the loaded lock files, which the write is about to replace."""
+_NEED_DISK: Final = frozenset({"approve_package", "fix", "resolve", "versions"})
+"""These plan their edits under the policy and the approvals, so they must not see a write that is half done."""
+
+
+class WriteStatus(Struct, frozen=True, kw_only=True):
+    """Covers every confirmed write that has not ended."""
+
+    done: int
+    total: int
+    """The number of files."""
+    changes_lock_files: bool
+    is_reloading: bool
+    """Whether the disk has its final content, which is now being read again."""
+    is_slow: bool
+    quits_afterwards: bool
+
+
+def conflicts_with_write(action: str, status: WriteStatus | None) -> bool:
+    if status is None:
+        return False
+    if action in _NEED_LOCK_FILES:
+        return status.changes_lock_files
+    return action in _NEED_DISK and not status.is_reloading
+
+
+def describe_write(status: WriteStatus | None) -> str:
+    """Return the progress to show. A quick write shows none, because it would only flicker."""
+    if status is None or not (status.is_slow or status.quits_afterwards):
+        return ""
+    progress = f"writing files: {status.done:,} of {status.total:,} done"
+    if status.is_reloading:
+        progress = "reading the files again"
+    if status.quits_afterwards:
+        return f"{progress}, then quitting. Quit again to stop now"
+    return progress
