@@ -74,6 +74,7 @@ def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
         assert not any(map(has_partly_compared_mirror, providers))
         await expect(driver, "git add .lockwarden.hcl .lockwarden/approvals.hcl && git commit", "git add -u envs/dev")
         await driver.press("q")
+        await driver.until(lambda: app.return_value is not None)
 
     assert drive(app, scenario, size=(80, 24)) == 0
     assert story.new_fingerprint in (story.repository / ".lockwarden.hcl").read_text()
