@@ -9,6 +9,7 @@ from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.reports.model.findings import Finding
+from lockwarden.core.reports.model.reason_lines import format_hint_line
 from lockwarden.core.review.hints.planner import plan_cells
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -57,7 +58,7 @@ def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator
             code=code,
             severity=Severity.WARNING,
             message=message + provider.ignores.describe_expiry(code, Severity.WARNING, (provider.address,)),
-            lines=(f"→ {hint}",) if hint else (),
+            lines=(format_hint_line(hint),) if hint else (),
             hint=hint,
             line=entry.line,
             subject=str(platform),

@@ -13,6 +13,7 @@ from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
+from lockwarden.core.reports.model.reason_lines import format_hint_line
 from lockwarden.core.review.model.status import ReviewStatus, get_status_for_exit_code
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.source_redaction import redact_committed_source
@@ -104,7 +105,7 @@ def _convert_finding(finding: ModuleFinding, line: int, source: str, source_line
         code=finding.code,
         severity=finding.severity,
         message=finding.message,
-        lines=(*([source] if source else []), f"→ {finding.hint}"),
+        lines=(*([source] if source else []), format_hint_line(finding.hint)),
         hint=finding.hint,
         line=line or None,
         source_line=source_line,
