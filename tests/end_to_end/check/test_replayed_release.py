@@ -3,6 +3,7 @@
 import shutil
 import subprocess
 from dataclasses import replace
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from builders.versioned_releases import PLATFORMS, render_entry, render_header
@@ -53,3 +54,20 @@ def test_replay_behind_a_mirror_is_found_only_with_the_origin(project: Project) 
     mirror = f"--source={MIRROR_URL}"
     assert "mirror-only" in list_codes(project.check(mirror, expected=0).out)
     assert "answer-for-other-release" in list_codes(project.check(mirror, "--with-origin", expected=1).out)
+
+
+@pytest.mark.parametrize("pattern", ["widget-v{}-{}-bin.zip", "widget_{}-{}.zip"])
+@pytest.mark.parametrize(("named_version", "codes"), [("1.0.0", []), ("0.9.0", ["answer-for-other-release"])])
+def test_hyphenated_names_bind_the_release(project: Project, key_maker, pattern, named_version, codes) -> None:
+    old = project.releases["old"]
+    names = {name: "terraform-provider-" + pattern.format(named_version, name.replace("_", "-")) for name in PLATFORMS}
+    sums = "".join(f"{old.packages[platform].digest}  {name}\n" for platform, name in names.items()).encode()
+    signature = key_maker.sign(old.offered[0], sums, at=datetime.now(UTC) - timedelta(days=1))
+    responses = {old.sums_path: Response.from_bytes(sums), old.signature_path: Response.from_bytes(signature)}
+    for platform, name in names.items():
+        responses[old.metadata_path(platform)] = Response.from_json(old.metadata(platform) | {"filename": name})
+    project.server.serve(make_world_handler(project.publish("old").with_responses(old.host, responses)))
+    hashes = [hash_ for package in old.packages.values() for hash_ in package.hashes]
+    project.lock_file.write_text(render_header() + render_entry(old, hashes))
+
+    assert set(list_codes(project.check(expected=len(codes)).out)) - {"unchecked"} == set(codes)

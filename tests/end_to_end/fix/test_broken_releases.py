@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, render_header
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, make_release, render_header
 from end_to_end.support.registries.incidents import (
     POLICY,
     deny_versions,
@@ -137,6 +137,16 @@ def test_no_version_is_named_if_none_works(project: Project, monkeypatch) -> Non
 
     monkeypatch.setattr("lockwarden.core.review.hints.other_releases._MAX_ALLOWED", 1)
     assert "No other version" not in project.check(expected=3).out
+
+
+@pytest.mark.parametrize(("other", "is_named"), [("1.1.0-alpha", True), ("0.9.0-beta1", False)])
+def test_only_a_newer_pre_release_is_named_as_unchecked(project: Project, key_maker, other, is_named) -> None:
+    key = project.releases["old"].offered[0]
+    project.releases = project.releases | {"pre-release": make_release(key_maker, key, ADDRESS, other)}
+    project.publish("old", "pre-release")
+    project.write({POLICY: render_rule("deny", 'versions = "= 1.0.0"', 'reason = "broken"')})
+    (hint,) = list_hints(project.check(expected=1).out)
+    assert (other in hint, "No other version" in hint) == (is_named, not is_named)
 
 
 def test_failed_request_is_not_taken_for_a_broken_release(project: Project) -> None:

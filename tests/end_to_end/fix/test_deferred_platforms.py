@@ -13,7 +13,7 @@ from end_to_end.support.mirrors.company import NEW, OCI, OLD, PACKED, POLICY, zi
 from end_to_end.support.mirrors.compared_mirror import ADDRESS, LISTED, NAME, PLATFORMS, UNLISTED
 from end_to_end.support.repositories.checkouts import run_shell
 from end_to_end.support.repositories.fix_project import PLANTED_H1, PLANTED_ZH, list_codes, render_rule
-from end_to_end.support.repositories.rule_changes import render_ban
+from end_to_end.support.repositories.rule_changes import MAIN, render_ban
 from end_to_end.support.repositories.wide_bump import DEFER, IN_COMMIT, OWN, REQUIRED, UNUSED, WideBump, without
 
 from lockwarden.demo.releases import sign_release
@@ -394,6 +394,37 @@ class TestWhereItApplies:
         project = bump.team.project
         assert DEFER in project.lockwarden.run(*command, DEFER, folder=project.directory, expected=2, **IN_COMMIT).err
 
+    @pytest.mark.parametrize(("branch", "expected", "left"), [("main", 1, 0), ("feature", 0, OTHERS)])
+    def test_push_to_the_default_branch_gets_the_full_check(self, unreported, branch, expected, left):
+        team = unreported.team
+        unreported.lock(PLANTED_H1, platforms=without(UNUSED))
+        team.project.commit()
+        team.git("symbolic-ref", "refs/remotes/origin/HEAD", MAIN)
+        push = {
+            "PRE_COMMIT": "1",
+            "PRE_COMMIT_FROM_REF": MAIN,
+            "PRE_COMMIT_TO_REF": "HEAD",
+            "PRE_COMMIT_REMOTE_NAME": "origin",
+            "PRE_COMMIT_REMOTE_BRANCH": f"refs/heads/{branch}",
+        }
+        unreported.serve()
+        arguments = ("check", "--names-follow", "--base=HEAD", DEFER, "--", f"dev/{LOCK_FILE}")
+        result = team.project.lockwarden.run(*arguments, folder=team.project.directory, expected=expected, **push)
+        assert count_left_to_ci(result.out) == left
+
+    @pytest.mark.parametrize("options", [(), ("-v",)])
+    def test_refused_commit_keeps_its_warning_but_does_not_say_passed(self, bump, options):
+        bump.team.merge()
+        bump.lock(PLANTED_H1, version=OLD)
+        bump.team.git("add", "--all")
+        bump.lock(version=OLD)
+        bump.serve()
+        project = bump.team.project
+        arguments = ("check", "--names-follow", "--base=HEAD", DEFER, *options, "--")
+        output = project.lockwarden.run(*arguments, folder=project.directory, expected=1, **IN_COMMIT).out
+        assert list_codes(output) == ["change-version-down"]
+        assert "Passed" not in output
+
     def test_plain_git_hook_defers_a_commit_and_a_merge_and_ci_finds_the_false_h1(self, unreported):
         team = unreported.team
         unreported.lock(PLANTED_H1, platforms=without(UNUSED))
@@ -451,6 +482,17 @@ class TestOutgoingRelease:
             if version == OLD:
                 unreported.team.merge()
         assert list_codes(unreported.run_hook(DEFER).out) == codes
+
+    @pytest.mark.parametrize(("old_count", "is_named"), [(2, True), (7, True), (8, False)])
+    def test_lost_platform_is_named_unless_most_were_locked(self, unreported, old_count, is_named):
+        unreported.commit_policy("")
+        kept = [OWN, *without(OWN, UNUSED)][: old_count - 1]
+        unreported.lock(version=OLD, platforms=[*kept, UNUSED])
+        unreported.team.merge()
+        unreported.lock(platforms=kept)
+        output = unreported.run_hook(DEFER).out
+        assert list_codes(output) == ["change-protection-removed"]
+        assert (f"--platform {UNUSED}" in output) == is_named
 
     def test_entry_with_every_platform_needs_no_old_package_if_one_is_dropped(self, unreported, key_maker):
         sign_again(unreported, key_maker, version=OLD, other_files={})

@@ -70,3 +70,14 @@ def test_sides(history, branch, old_tip, tip, before, others, replaced) -> None:
     names = {id_: name for name, id_ in ids.items()}
     assert (names[sides.before], set(map(names.get, sides.others))) == (before, others)
     assert names.get(sides.replaced) == replaced
+
+
+@pytest.mark.parametrize(
+    ("branch", "tip", "skips_review"),
+    [("main", "landed", True), ("main", "upstream", False), ("work", "landed", False)],
+)
+def test_only_new_commits_on_the_default_branch_skip_review(history, branch, tip, skips_review) -> None:
+    top, ids = history
+    repository = open_repository(top, {"PATH": os.environ["PATH"]})
+    sides = find_push_sides(repository, old_tip=ids["main"], tip=ids[tip], remote="origin", branch=branch)
+    assert sides.skips_review == skips_review

@@ -113,3 +113,33 @@ def test_type_may_contain_dashes() -> None:
 def test_prerelease_package_name() -> None:
     name = "terraform-provider-widget_1.2.3-rc.1_linux_amd64.zip"
     assert classify_file_name(name, type_name="widget", version=Version.parse("1.2.3-rc.1")).platform == LINUX
+
+
+@table(
+    ("ending", "kind", "platform"),
+    [
+        ("-v1.2.3-linux-amd64-bin.zip", FileKind.PACKAGE, LINUX),
+        ("-1.2.3-linux-amd64.zip", FileKind.PACKAGE, LINUX),
+        ("_1.2.3-linux-amd64.zip", FileKind.PACKAGE, LINUX),
+        ("_v1.2.3_linux-amd64.zip", FileKind.PACKAGE, LINUX),
+        # A replayed release.
+        ("-v1.2.2-linux-amd64-bin.zip", FileKind.FOREIGN_PACKAGE, None),
+        ("-v1.2.30-linux-amd64.zip", FileKind.FOREIGN_PACKAGE, None),
+        ("_1.2.2-linux-amd64.zip", FileKind.FOREIGN_PACKAGE, None),
+        # An edition, or a platform that Go spells differently.
+        ("-ent-v1.2.3-linux-amd64.zip", FileKind.OTHER, None),
+        ("-v1.2.3-fips-linux-amd64.zip", FileKind.OTHER, None),
+        ("-v1.2.3-linux-amd64-fips.zip", FileKind.OTHER, None),
+        ("-v1.2.3-linux-x64.zip", FileKind.OTHER, None),
+        ("-v1.2.3-darwin-universal.zip", FileKind.OTHER, None),
+        ("-v1.2.3-linux-amd64.zip.sig", FileKind.OTHER, None),
+    ],
+)
+def test_hyphenated_name(ending: str, kind: FileKind, platform: Platform | None) -> None:
+    label = classify_file_name(f"terraform-provider-widget{ending}", type_name="widget", version=Version.parse("1.2.3"))
+    assert (label.kind, label.platform) == (kind, platform)
+
+
+def test_hyphenated_name_of_the_requested_pre_release() -> None:
+    name = "terraform-provider-my-widget-v1.2.3-rc.1-linux-amd64.zip"
+    assert classify_file_name(name, type_name="my-widget", version=Version.parse("1.2.3-rc.1")).platform == LINUX

@@ -73,7 +73,7 @@ class Team:
         """Run the hook as pre-commit does, on the staged files that were not deleted."""
         hook = yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())[0]
         arguments = shlex.split(hook["entry"].partition("lockwarden.cli ")[2])
-        staged = self.git("diff", "--cached", "--name-only", "--diff-filter=d").split()
+        staged = self.git("diff", "-z", "--cached", "--name-only", "--diff-filter=d").split("\0")[:-1]
         return self.run(*arguments, *options, *hook["args"], *staged, expected=expected)
 
 

@@ -117,3 +117,11 @@ def test_narrow_table_moves_its_widest_column_below_each_row() -> None:
         f"        {long_hash}",
         "    unchecked  10",
     ]
+
+
+@pytest.mark.parametrize("path", ["envs/eu-central-1/payments", "'with ` backtick'", "'it'\"'\"'s ` quoted'"])
+def test_long_command_is_never_broken(path: str) -> None:
+    command = f"`lockwarden fix --prune {' '.join([path] * 9)}`"
+    lines = wrap_line(f"run {command} to remove the entries that aren't used", 40)
+    assert command in [line.strip() for line in lines]
+    assert len(lines) == 3
