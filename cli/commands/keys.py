@@ -23,6 +23,7 @@ from lockwarden.core.reports.text.keys import (
     format_keys,
     format_other_signatures,
     format_unknown_issuers,
+    rank_release,
 )
 from lockwarden.core.reports.text.report import has_only_load_error, join_escaped
 from lockwarden.core.review.exit_codes import combine_exit_codes, select_exit_code
@@ -124,7 +125,7 @@ def _format_keys(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyU
 def _format_missing_keys(audits: Iterable[Audit]) -> Iterator[str]:
     """Group releases without a key by reason. If the registry did not respond, the key is unknown, not absent."""
     groups: defaultdict[tuple[str, str, str], list[str]] = defaultdict(list)
-    for audit in audits:
+    for audit in sorted(audits, key=rank_release):
         name = f"{audit.address} {audit.version}"
         if audit.is_in_house:
             groups["No key known", "in-house, so no registry was queried", ""].append(name)

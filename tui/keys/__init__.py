@@ -1,1 +1,1 @@
-"""The signing keys screen."""
+"""The review screen's Key tab."""

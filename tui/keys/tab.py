@@ -1,6 +1,7 @@
 """The Key tab, for inspecting, pinning, denying and exporting signing keys."""
 
 from collections.abc import Iterator
+from functools import partial
 from typing import ClassVar, Final
 
 from textual import on
@@ -19,7 +20,7 @@ from lockwarden.core.review.signers.other_signatures import OtherSigning
 from lockwarden.core.review.signers.trusted_keys import AWAITS_MERGE
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.tui.keys import render
-from lockwarden.tui.keys.items import ListedKey
+from lockwarden.tui.keys.items import KeyItem, ListedKey
 from lockwarden.tui.keys.listing import KeyListing, KeyListingBuilder
 from lockwarden.tui.keys.missing_signer import MissingSigner, render_missing_signer_detail, render_missing_signer_row
 from lockwarden.tui.keys.other_signatures import render_signature_detail, render_signature_row
@@ -114,6 +115,17 @@ class KeyList(LineList[str]):
         details.scroll_relative(y=step * max(1, details.size.height - 1), animate=False)
 
 
+def _render_detail_heading(item: KeyItem | MissingSigner | None, width: int) -> Content:
+    """Say whose details follow. Without this, they would seem to belong to the last row of the list."""
+    if item is None:
+        return Content("")
+    title = "Details of the selected row"
+    if isinstance(item, ListedKey):
+        title = f"Selected key {item.use.key.key_id}"
+    line = Content.assemble(("── ", QUIET), (title, "bold $text-primary"), (f" {'─' * width}", QUIET))
+    return line.truncate(width)
+
+
 class KeyTab(Vertical):
     """Lists the keys of all lock files, those of the selected release first, above the selected key's details."""
 
@@ -141,8 +153,9 @@ class KeyTab(Vertical):
 
     def compose(self) -> ComposeResult:
         yield KeyList()
+        yield ProseView(id="key-heading")
         with VerticalScroll(id="key-detail"):
-            yield ProseView()
+            yield ProseView(id="key-text")
 
     def show(self, view: View) -> None:
         self._update_listing(view)
@@ -181,7 +194,8 @@ class KeyTab(Vertical):
     def _draw(self) -> None:
         selected = self._selected
         self._list.show(self._listing, selected)
-        self.query_one(ProseView).show(lambda width: tuple(self._render_details(selected, width)))
+        self.query_one("#key-heading", ProseView).show(partial(_render_detail_heading, self._listing.find(selected)))
+        self.query_one("#key-text", ProseView).show(lambda width: tuple(self._render_details(selected, width)))
 
     def _render_details(self, item_id: str | None, width: int) -> Iterator[Content]:
         item = self._listing.find(item_id)

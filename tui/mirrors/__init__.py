@@ -1,1 +1,1 @@
-"""The guided flow for approving a mirror."""
+"""The mirror review, which approves a mirror's own builds."""

@@ -1,1 +1,1 @@
-"""The review screen for one lock file."""
+"""The review screen, which covers all selected roots, and its dialogs."""

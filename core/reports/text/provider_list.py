@@ -139,7 +139,7 @@ class _Report:
             _format_allowed(row),
             _format_latest(row),
             _format_signers(row),
-            "denied" if row.denials else "",
+            _format_remarks(row),
         )
 
     def _format_hint(self, hint: str, rows: Sequence[ListedRelease]) -> Iterator[Line]:
@@ -165,6 +165,16 @@ def _select_notes(row: ListedRelease) -> Iterator[ListingNote]:
         repeats_failure = note.column is Column.LATEST and has_registry_failure
         if not repeats_failure and note.message not in denials:
             yield note
+
+
+def _format_remarks(row: ListedRelease) -> str:
+    remarks = []
+    if row.denials:
+        remarks.append("denied")
+    # No root uses the lock file of a called module, for example.
+    if not row.roots:
+        remarks.append("leftover lock file")
+    return ", ".join(remarks)
 
 
 def _format_allowed(row: ListedRelease) -> str:

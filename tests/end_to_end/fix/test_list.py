@@ -291,6 +291,8 @@ class TestFilesWithoutRows:
         project.write({"modules/app/main.tf": require_widget(), f"modules/app/{LOCK_FILE}": project.render("new")})
         project.commit()
         assert [use["root"] for use in list_rows(project, "-r", "widget@1.1.0")[0]["uses"]] == [None]
+        marked = [line for line in run(project, "-r").out.splitlines() if "leftover lock file" in line]
+        assert [line.split()[1] for line in marked] == ["1.1.0"]
 
 
 def test_api(repository: Project) -> None:

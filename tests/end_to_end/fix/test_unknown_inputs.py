@@ -196,6 +196,15 @@ def test_report_counts_every_partly_read_root_and_names_the_option(project: Proj
             assert (option in report, other in report) == (True, False)
 
 
+@pytest.mark.parametrize("command", [("lock",), ("fix",), ("upgrade", "--all")], ids=lambda words: words[0])
+def test_verbose_report_does_not_advise_its_own_option(project: Project, command: tuple[str, ...]) -> None:
+    start(project, {"app/vpc.tf": 'module "vpc" {\n  source = "s3::https://s3.example/vpc.zip"\n}\n'})
+    for options in ((), ("-v",)):
+        output = project.run(*command, "--dry-run", *options, "app").out
+        assert "only partly read" in output
+        assert ("`-v` says why" in output) is not bool(options)
+
+
 def test_roots_that_stay_on_a_version_are_listed_completely_or_not_at_all(project: Project) -> None:
     def list_older(*options: str) -> list[str]:
         (upgrade,) = check(project, "--format", "json", *options).report["upgrades"]

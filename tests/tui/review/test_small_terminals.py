@@ -43,12 +43,14 @@ def test_key_tab_shows_a_heading_and_unpin_only_where_they_apply() -> None:
         await d.press("K")
         keys, tab = d.screen.query_one(KeyList), d.screen.query_one(KeyTab)
         assert "unpin" not in tab.list_actions()
+        assert f"Selected key {ROTATED.key.key_id}" in d.text
         for height in (3, 2):
             keys.limit_height(height)
             await d.until(lambda height=height: keys.size.height == height)
             assert (HEADING in d.text) is (height == 3)
         await d.press("j")
         await d.until_shown(HEADING)
+        assert f"Selected key {WIDGET.key.key_id}" in d.text
         assert "unpin" in tab.list_actions()
 
     files = {lock_path("a"): join_entries(entry(ROTATED)), lock_path("b"): join_entries(entry(WIDGET))}

@@ -65,7 +65,7 @@ def test_removing_unrequired_provider_is_not_reported() -> None:
         (
             ConfigurationRequirements(has_configuration=True, gaps=("one", "two", "three")),
             True,
-            "required: one (and 2 more)",
+            "required: one (and 2 other reasons)",
         ),
         (ConfigurationRequirements(), False, "no configuration"),
     ],
@@ -99,7 +99,7 @@ def test_removals_from_emptied_file_are_grouped() -> None:
     (grouped,) = check_removed_entries(removed[:2], EMPTY, unknown, base="main", had_configuration=True)
     assert "2 providers" in grouped.message
     assert f"{addresses[0]}, {addresses[1]}" in grouped.message
-    assert "one (and 1 more)" in grouped.message
+    assert "one (and 1 other reason)" in grouped.message
 
 
 @table(
