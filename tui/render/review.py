@@ -27,7 +27,7 @@ _INDICATORS: Final = MappingProxyType(
 )
 
 
-def render_banner(view: View, activity: str, width: int) -> Content:
+def render_banner(view: View, activity: str, width: int, *, is_writing: bool) -> Content:
     """Render the warnings about the whole run. The problems of a lock file have rows in the list instead."""
     lines = [_render_audit_end(view.session)]
     if view.files.freshness is Freshness.OUT_OF_DATE:
@@ -36,7 +36,7 @@ def render_banner(view: View, activity: str, width: int) -> Content:
         )
     if activity:
         lines.append(render_plain(f"{WAITING.glyph} {activity}", "$text-accent"))
-    elif view.files.freshness is Freshness.CURRENT:
+    elif view.files.freshness is Freshness.CURRENT and not is_writing:
         lines += render_finish(view.overview, width)
     if (branch := view.unreviewed_branch) is not None:
         ahead = f"{format_count(branch.commits, 'commit')} ahead of {branch.default_branch}"

@@ -41,6 +41,7 @@ from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.mismatches import find_mismatched_hashes
 from lockwarden.tui.state.review_state import Pane, Tab
 from lockwarden.tui.state.view import View
+from lockwarden.tui.state.write_status import hides_result
 from lockwarden.tui.widgets.drawing import update_if_changed
 from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.titles import retitle
@@ -111,12 +112,17 @@ class ReviewRenderer:
         return self._contents[key]
 
     def _draw_frame(self, view: View, situation: Situation) -> None:
-        setup, state = get_review_app(self._screen).setup, view.state
-        headline = build_headline(view.files, view.overview, title=setup.title, note=setup.title_note)
+        app = get_review_app(self._screen)
+        setup, state = app.setup, view.state
+        is_writing = hides_result(app.write_status)
+        headline = build_headline(
+            view.files, view.overview, title=setup.title, note=setup.title_note, is_writing=is_writing
+        )
         self._screen.query_one(Header).headline = headline
 
         banner = self._screen.query_one("#banner", Static)
-        content = render_banner(view, situation.activity, self._screen.app.size.width - banner.gutter.width)
+        width = self._screen.app.size.width - banner.gutter.width
+        content = render_banner(view, situation.activity, width, is_writing=is_writing)
         update_if_changed(banner, content)
         banner.display = bool(content)
 

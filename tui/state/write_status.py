@@ -24,6 +24,11 @@ class WriteStatus(Struct, frozen=True, kw_only=True):
     quits_afterwards: bool
 
 
+def hides_result(status: WriteStatus | None) -> bool:
+    """During a slow write, the result describes files that have already been replaced."""
+    return status is not None and status.is_slow and not status.is_reloading
+
+
 def conflicts_with_write(action: str, status: WriteStatus | None) -> bool:
     if status is None:
         return False

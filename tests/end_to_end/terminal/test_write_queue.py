@@ -250,6 +250,7 @@ def test_keys_do_not_stop_a_stalled_write_and_undo_reverts_it(project, disk, wri
         await return_to_review(d)
         await hit(d, "z")
         assert (d.shows(ReviewScreen), d.message) == (True, BEING_WRITTEN)
+        assert "`lockwarden fix" not in d.prose
 
         disk.resumed.set()
         await d.settle()
@@ -359,6 +360,25 @@ def test_key_in_the_same_burst_as_the_confirmation_does_not_lose_the_write(proje
         await preview(d, writer)
         d.hit("y", "q")
         await d.until(lambda: disk.list_changed(before) == writer.files)
+
+    run(scenario)
+
+
+def test_header_is_not_ready_while_an_undo_restores_bad_hashes(project, disk):
+    run = planted(project)
+
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        await confirm(d)
+        solved = d.lines[0]
+        await d.press("z")
+        await confirm_on_stalled_disk(d, disk)
+        await d.until(lambda: "Writing files" in d.lines[0])
+        assert "To finish" not in d.text
+        disk.resumed.set()
+        await d.settle()
+        assert "Writing files" not in d.lines[0]
+        assert d.lines[0] != solved
 
     run(scenario)
 
