@@ -174,6 +174,7 @@ class Command(Remedy, frozen=True):
     """Unquoted directories that lack the finding, but that the command must select too."""
     uses_default_sources: bool = False
     """Whether the run's `--source` options are the cause of the problem, so that the command must not repeat them."""
+    creates_lock_file: bool = False
 
     def describe(self) -> str:
         platforms = (f"--platform {platform}" for platform in self.platforms)
@@ -189,6 +190,12 @@ def suggest_fix(purpose: str, arguments: str = "", *, platforms: Iterable[object
     """Recommend `fix` with shell-quoted `arguments`. `purpose` completes "run … to"."""
     options = arguments.split(" ") if arguments else []
     command = quote_command("fix", *options, platforms=platforms, names_each_root="--upgrade" in options)
+    return Hint("run " + command + f" to {purpose}", Action.FIX, purpose=purpose)
+
+
+def suggest_creating(purpose: str, *, names_each_root: bool = False) -> Hint:
+    """Recommend `fix` for a root that has no lock file."""
+    command = Command("fix", names_each_root=names_each_root, creates_lock_file=True).offer()
     return Hint("run " + command + f" to {purpose}", Action.FIX, purpose=purpose)
 
 

@@ -165,3 +165,11 @@ def _validate_url(text: str, format_hint: str) -> tuple[SplitResult, str]:
 # Aliases for backward compatibility.
 folder_as_written = resolve_lexically
 why_no_client_asks = check_mirror_hostname
+
+
+def map_source_directory(source: str, change: Callable[[str], str]) -> str:
+    """Respell the directory in a `--source` value. Any other value is returned unchanged."""
+    if source == "direct" or SCHEME.match(source):
+        return source
+    prefix = next((prefix for prefix in _LOCAL_PREFIXES if source.startswith(prefix)), "")
+    return prefix + change(source.removeprefix(prefix))

@@ -49,9 +49,11 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
     @property
     def names(self) -> frozenset[str]:
         """The file names for this platform in the checksums, falling back to the response's `filename`."""
-        return frozenset(self.checksums.names_by_platform.get(self.response.platform, ())) or frozenset(
-            {self.response.metadata.filename}
-        )
+        platform, filename = self.response.platform, self.response.metadata.filename
+        listed = self.checksums.names_by_platform.get(platform)
+        if not listed or self.checksums.may_be_edition(filename, platform):
+            return frozenset({filename})
+        return frozenset(listed)
 
     @property
     def refers_to_other_file(self) -> bool:

@@ -16,7 +16,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.evidence.source_answers import DocumentSignature
-from lockwarden.core.sources.registry.package_names import FileKind, FileLabel, classify_file_name
+from lockwarden.core.sources.registry.package_names import FileKind, FileLabel, classify_listed_files
 from lockwarden.core.sources.registry.sums import Sums, SumsLine
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.amounts import summarize_names
@@ -154,6 +154,13 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
                 by_platform[label.platform].add(name)
         return {platform: tuple(sorted(names)) for platform, names in by_platform.items()}
 
+    def may_be_edition(self, file_name: str, platform: Platform) -> bool:
+        """Return whether a listed file may be an edition, such as `-fips`, of the platform's hyphenated package."""
+        label = self._labels.get(file_name)
+        if label is None or label.kind is not FileKind.OTHER:
+            return False
+        return all(self._labels[name].is_hyphenated for name in self.names_by_platform.get(platform, ()))
+
     @property
     def rejection(self) -> str:
         """Why the whole file is rejected, or an empty string."""
@@ -170,7 +177,7 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def _labels(self) -> Mapping[str, FileLabel]:
         names = dict.fromkeys(line.file_name for line in self.sums.lines)
-        return {name: classify_file_name(name, type_name=self.address.type, version=self.version) for name in names}
+        return classify_listed_files(names, type_name=self.address.type, version=self.version)
 
     @cached_property
     def platforms(self) -> frozenset[Platform]:

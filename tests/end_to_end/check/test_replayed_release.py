@@ -4,6 +4,7 @@ import shutil
 import subprocess
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from hashlib import sha256
 
 import pytest
 from builders.versioned_releases import PLATFORMS, render_entry, render_header
@@ -56,18 +57,54 @@ def test_replay_behind_a_mirror_is_found_only_with_the_origin(project: Project) 
     assert "answer-for-other-release" in list_codes(project.check(mirror, "--with-origin", expected=1).out)
 
 
-@pytest.mark.parametrize("pattern", ["widget-v{}-{}-bin.zip", "widget_{}-{}.zip"])
-@pytest.mark.parametrize(("named_version", "codes"), [("1.0.0", []), ("0.9.0", ["answer-for-other-release"])])
-def test_hyphenated_names_bind_the_release(project: Project, key_maker, pattern, named_version, codes) -> None:
+def serve_under_names(project: Project, key_maker, served: str, also_listed: str = "") -> None:
+    """Lock every listed hash, as `init` does. `{}` in a pattern stands for the hyphenated platform."""
     old = project.releases["old"]
-    names = {name: "terraform-provider-" + pattern.format(named_version, name.replace("_", "-")) for name in PLATFORMS}
-    sums = "".join(f"{old.packages[platform].digest}  {name}\n" for platform, name in names.items()).encode()
+    names, digests = {}, {}
+    for platform in PLATFORMS:
+        hyphenated = platform.replace("_", "-")
+        names[platform] = "terraform-provider-" + served.format(hyphenated)
+        digests[names[platform]] = old.packages[platform].digest
+        if also_listed:
+            digests["terraform-provider-" + also_listed.format(hyphenated)] = sha256(platform.encode()).hexdigest()
+    sums = "".join(f"{digest}  {name}\n" for name, digest in digests.items()).encode()
     signature = key_maker.sign(old.offered[0], sums, at=datetime.now(UTC) - timedelta(days=1))
     responses = {old.sums_path: Response.from_bytes(sums), old.signature_path: Response.from_bytes(signature)}
     for platform, name in names.items():
         responses[old.metadata_path(platform)] = Response.from_json(old.metadata(platform) | {"filename": name})
     project.server.serve(make_world_handler(project.publish("old").with_responses(old.host, responses)))
-    hashes = [hash_ for package in old.packages.values() for hash_ in package.hashes]
-    project.lock_file.write_text(render_header() + render_entry(old, hashes))
+    hashes = {str(hash_) for package in old.packages.values() for hash_ in package.hashes}
+    hashes |= {f"zh:{digest}" for digest in digests.values()}
+    project.lock_file.write_text(render_header() + render_entry(old, sorted(hashes)))
 
+
+@pytest.mark.parametrize("pattern", ["widget-v{}-{{}}-bin.zip", "widget_{}-{{}}.zip"])
+@pytest.mark.parametrize(("named_version", "codes"), [("1.0.0", []), ("0.9.0", ["answer-for-other-release"])])
+def test_hyphenated_names_bind_the_release(project: Project, key_maker, pattern, named_version, codes) -> None:
+    serve_under_names(project, key_maker, pattern.format(named_version))
     assert set(list_codes(project.check(expected=len(codes)).out)) - {"unchecked"} == set(codes)
+
+
+@pytest.mark.parametrize(
+    ("served", "also_listed", "codes"),
+    [
+        ("widget-ent-v1.0.0-{}.zip", "widget-v1.0.0-{}.zip", []),
+        ("widget-v1.0.0-fips-{}.zip", "widget-v1.0.0-{}.zip", []),
+        ("widget-v1.0.0-{}.zip", "widget-v0.9.0-{}.zip", ["sums-foreign-files"]),
+    ],
+)
+def test_other_editions_and_versions_in_the_checksums_do_not_fail(project, key_maker, served, also_listed, codes):
+    serve_under_names(project, key_maker, served, also_listed)
+    assert list_codes(project.check().out) == codes
+
+
+@pytest.mark.parametrize(
+    ("served", "also_listed", "code"),
+    [
+        ("widget-v0.9.0-{}.zip", "widget-v1.0.0-{}.zip", "answer-for-other-release"),
+        ("widget-ent-v1.0.0-{}.zip", "widget_1.0.0-{}.zip", "shasum-contradicts-sums"),
+    ],
+)
+def test_another_listed_file_cannot_stand_for_the_package(project, key_maker, served, also_listed, code):
+    serve_under_names(project, key_maker, served, also_listed)
+    assert code in list_codes(project.check(expected=1).out)

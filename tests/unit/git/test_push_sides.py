@@ -23,12 +23,19 @@ PARENTS = {
     "rebased": ["main"],
     "landed": ["main", "colleague"],
     "orphan": [],
+    "own": ["main"],
+    "synced": ["own", "upstream"],
+    "proposed": ["main"],
+    "trunk": ["main"],
 }
 REMOTE_BRANCHES = {
     "origin/main": "main",
     "origin/colleague": "colleague",
     "origin/work": "pushed",
     "upstream/main": "upstream",
+    "fork/feature": "proposed",
+    "origin/team/main": "pushed",
+    "vendor/trunk": "trunk",
 }
 
 
@@ -43,6 +50,11 @@ def history(tmp_path_factory) -> tuple[Path, dict[str, str]]:
     for branch, name in REMOTE_BRANCHES.items():
         git(top, "update-ref", f"refs/remotes/{branch}", ids[name])
     git(top, "symbolic-ref", "refs/remotes/origin/HEAD", "refs/remotes/origin/main")
+    git(top, "symbolic-ref", "refs/remotes/vendor/HEAD", "refs/remotes/vendor/trunk")
+    (top / "file").write_text("added during the merge")
+    git(top, "add", "file")
+    parents = ("-p", ids["own"], "-p", ids["upstream"])
+    ids["edited merge"] = git(top, "commit-tree", *parents, "-m", "edited", git(top, "write-tree").strip()).strip()
     return top, ids
 
 
@@ -73,11 +85,23 @@ def test_sides(history, branch, old_tip, tip, before, others, replaced) -> None:
 
 
 @pytest.mark.parametrize(
-    ("branch", "tip", "skips_review"),
-    [("main", "landed", True), ("main", "upstream", False), ("work", "landed", False)],
+    ("branch", "old_tip", "tip", "skips_review"),
+    [
+        ("work", "main", "landed", False),
+        ("main", "main", "landed", True),
+        ("main", "main", "own", True),
+        ("main", "main", "proposed", True),
+        ("main", "start", "pushed", True),
+        # A fork's update.
+        ("main", "main", "upstream", False),
+        ("main", "main", "trunk", False),
+        ("main", "own", "synced", False),
+        ("main", "main", "synced", True),
+        ("main", "own", "edited merge", True),
+    ],
 )
-def test_only_new_commits_on_the_default_branch_skip_review(history, branch, tip, skips_review) -> None:
+def test_only_own_changes_on_the_default_branch_skip_review(history, branch, old_tip, tip, skips_review) -> None:
     top, ids = history
     repository = open_repository(top, {"PATH": os.environ["PATH"]})
-    sides = find_push_sides(repository, old_tip=ids["main"], tip=ids[tip], remote="origin", branch=branch)
+    sides = find_push_sides(repository, old_tip=ids[old_tip], tip=ids[tip], remote="origin", branch=branch)
     assert sides.skips_review == skips_review

@@ -143,3 +143,12 @@ def test_hyphenated_name(ending: str, kind: FileKind, platform: Platform | None)
 def test_hyphenated_name_of_the_requested_pre_release() -> None:
     name = "terraform-provider-my-widget-v1.2.3-rc.1-linux-amd64.zip"
     assert classify_file_name(name, type_name="my-widget", version=Version.parse("1.2.3-rc.1")).platform == LINUX
+
+
+@pytest.mark.parametrize("version", ["1.2.3+acme.1", "1.2.3-acme1"])
+def test_repackaged_version_may_keep_its_hyphenated_names(version: str) -> None:
+    def classify(named: str) -> FileKind:
+        name = f"terraform-provider-widget-v{named}-linux-amd64.zip"
+        return classify_file_name(name, type_name="widget", version=Version.parse(version)).kind
+
+    assert (classify("1.2.3"), classify("1.2.2")) == (FileKind.OTHER, FileKind.FOREIGN_PACKAGE)
