@@ -12,11 +12,11 @@ from msgspec import Struct
 
 from lockwarden.core.http.exchanges import HttpResponse, get_content_encoding, get_content_length, iter_body
 from lockwarden.core.http.server_messages import (
-    MIN_SECRET_LENGTH,
     WITHHELD,
     contains_secret,
     extract_server_message,
     select_distinctive_secrets,
+    select_unusual_secrets,
 )
 from lockwarden.core.http.transport.content_encoding import EncodingError, TruncatedEncodingError, is_encoded
 from lockwarden.core.system.budget import get_current_budget
@@ -97,7 +97,7 @@ async def read_document(
         redirects=reply.redirects,
         credentials_sent=credentials_sent,
         server_message=server_message,
-        secrets=tuple(Secret(secret) for secret in secrets if len(secret) >= MIN_SECRET_LENGTH),
+        secrets=tuple(map(Secret, select_unusual_secrets(secrets))),
     )
 
 

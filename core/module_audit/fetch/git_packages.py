@@ -57,10 +57,7 @@ class GitPackages:
         operation = f"fetch {commit} from {redact_source(url)}"
         scratch = ScratchRepository(user, directory, url, limits=self._limits, operation=operation)
         try:
-            created = scratch.create(object_format)
-            if created.exit_code != 0:
-                return scratch.describe_failure(created, _HINT)
-            return _fetch(scratch, commit) or _check_out(scratch, commit, exact=exact)
+            return scratch.create(object_format) or _fetch(scratch, commit) or _check_out(scratch, commit, exact=exact)
         except (GitError, ToolError) as error:
             return describe_git_error(error, _HINT)
 

@@ -68,9 +68,16 @@ class ScratchRepository:
         self._scoping_hint = ""
         self._refused_redirect: Unresolved | None = None
 
-    def create(self, object_format: str = "sha1") -> GitOutput:
-        """Git's default format depends on its version, and a fetch fails unless the remote has the same one."""
-        return self.run_isolated("init", "--quiet", "--template=", f"--object-format={object_format}")
+    def create(self, object_format: str = "sha1") -> Unresolved | None:
+        """Return why the repository could not be created, if that failed."""
+        # Git's default format depends on its version, and a fetch fails unless the remote has the same one.
+        result = self.run_isolated("init", "--quiet", "--template=", f"--object-format={object_format}")
+        if result.exit_code == 0:
+            return None
+        # The remote has not been contacted yet, and Git's message does not mention a full disk.
+        hint = "set `TMPDIR` to a writable directory with free space"
+        operation = "create a temporary repository"
+        return describe_git_failure(result, operation, hint, environ=self._user.environ, ignored=(), scoping_hint="")
 
     def run_isolated(self, *arguments: str) -> GitOutput:
         """Run Git without user configuration, prompts or network access."""

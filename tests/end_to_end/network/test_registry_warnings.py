@@ -34,5 +34,6 @@ def test_only_the_warning_with_the_token_is_withheld(project, token, encode):
     assert HONEST in output
 
 
-def test_token_that_is_an_ordinary_word_does_not_hide_an_honest_warning(project):
-    assert HONEST in list_reported(project, "token", [HONEST])
+@pytest.mark.parametrize("token", ["token", "wiki.example", "81234"])
+def test_token_that_is_an_ordinary_word_does_not_hide_an_honest_warning(project, token):
+    assert HONEST in list_reported(project, token, [HONEST])

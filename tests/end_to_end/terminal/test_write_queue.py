@@ -25,6 +25,7 @@ from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.screens.version_picker import VersionPickerScreen
+from lockwarden.tui.screens.write_wait import WriteWaitScreen
 from lockwarden.tui.state.write_status import BEING_WRITTEN
 from lockwarden.tui.widgets.notice import Notice
 
@@ -410,12 +411,63 @@ def test_ban_that_is_typed_during_a_pin_keeps_both(project, disk):
         await hit(d, "escape", "X")
         await d.fill("a reason")
         await hit(d, "enter")
+        await d.until(lambda: d.shows(WriteWaitScreen))
+        await hit(d, "y")
+        assert d.shows(WriteWaitScreen)
         disk.resumed.set()
         await confirm(d)
 
     run(scenario)
     policy = (project.directory / POLICY).read_text()
     assert (policy.count("signing_key"), policy.count("deny {")) == (1, 1)
+
+
+async def ban_during_a_stalled_pin(d, disk):
+    await preview(d, WRITERS["pin"])
+    await confirm_on_stalled_disk(d, disk)
+    await hit(d, "escape", "X", "a", "enter")
+    await d.until(lambda: d.shows(WriteWaitScreen))
+
+
+def test_waiting_preview_opens_after_the_error_of_a_failed_write(project, disk):
+    async def scenario(d):
+        disk.room = 0
+        await ban_during_a_stalled_pin(d, disk)
+        disk.resumed.set()
+        await d.until_shown("Nothing was written")
+        await hit(d, "escape")
+        await d.until(lambda: d.shows(FileDiffScreen))
+        assert "signing_key" not in d.text
+
+    clean(project)(scenario)
+
+
+def test_cancelled_wait_opens_no_preview(project, disk):
+    async def scenario(d):
+        await ban_during_a_stalled_pin(d, disk)
+        await hit(d, "escape")
+        disk.resumed.set()
+        await d.settle()
+        assert d.shows(ReviewScreen)
+
+    clean(project)(scenario)
+
+
+def test_ban_during_a_fix_is_previewed_at_once_and_written_before_quitting(project, disk):
+    run = planted(project)
+
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "X", "a", "enter")
+        await d.until(lambda: d.shows(FileDiffScreen))
+        await hit(d, "y", "q")
+        disk.resumed.set()
+        await d.until(lambda: d.app.return_value is not None)
+        assert d.app.return_value == 1
+
+    run(scenario)
+    assert "deny {" in (project.directory / POLICY).read_text()
 
 
 @pytest.mark.parametrize(("name", "steps"), [("deny a version", ("X", "a", "enter")), ("unpin", ("T",))])
@@ -460,8 +512,9 @@ def test_quitting_asks_about_a_decision_that_was_made_during_the_write(project, 
         await preview(d, WRITERS["deny a version"])
         await confirm_on_stalled_disk(d, disk)
         await hit(d, "space", "q")
+        assert d.shows(QuitScreen)
         disk.resumed.set()
-        await d.reach(QuitScreen)
+        await d.settle()
         assert d.app.return_value is None
 
     run(scenario)
