@@ -76,7 +76,7 @@ class ScratchRepository:
             return None
         # The remote has not been contacted yet, and Git's message does not mention a full disk.
         hint = "set `TMPDIR` to a writable directory with free space"
-        operation = "create a temporary repository"
+        operation = "create a repository in the temporary directory, whose disk may be full"
         return describe_git_failure(result, operation, hint, environ=self._user.environ, ignored=(), scoping_hint="")
 
     def run_isolated(self, *arguments: str) -> GitOutput:

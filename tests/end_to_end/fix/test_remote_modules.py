@@ -1,5 +1,6 @@
 """`check` and `fix` in a fresh checkout whose roots call remote modules."""
 
+import shutil
 from collections import Counter
 
 import pytest
@@ -51,6 +52,18 @@ pytestmark = pytest.mark.usefixtures("world")
 
 def count_requests(project: Project) -> Counter:
     return Counter(request.path for request in project.server.journal.to(MODULE_HOST))
+
+
+def test_failure_of_the_temporary_repository_does_not_blame_the_remote(project: Project, tmp_path) -> None:
+    wrapper = tmp_path / "bin/git"
+    wrapper.parent.mkdir()
+    wrapper.write_text(f'#!/bin/sh\ncase " $* " in *" init "*) exit 128 ;; esac\nexec "{shutil.which("git")}" "$@"\n')
+    wrapper.chmod(0o755)
+    project.require("", NEEDS_NEW["git"])
+    path = f"{wrapper.parent}:{project.lockwarden.environment['PATH']}"
+    result = project.lockwarden.run("modules", "--resolve", folder=project.directory, expected=3, PATH=path)
+    assert "TMPDIR" in result.out
+    assert not count_requests(project)
 
 
 @pytest.mark.parametrize("kind", ["archive", "nested", "registry", "git"])
