@@ -1,4 +1,4 @@
-"""What the write queue is doing, and which actions of the main screen must wait for it."""
+"""The status of the write queue, and the actions of the main screen that conflict with a write."""
 
 from typing import Final
 
