@@ -91,11 +91,12 @@ def test_hyphenated_names_bind_the_release(project: Project, key_maker, pattern,
         ("widget-ent-v1.0.0-{}.zip", "widget-v1.0.0-{}.zip", []),
         ("widget-v1.0.0-fips-{}.zip", "widget-v1.0.0-{}.zip", []),
         ("widget-v1.0.0-{}.zip", "widget-v0.9.0-{}.zip", ["sums-foreign-files"]),
+        ("widget-v1.0.0-fips-{}.zip", "widget-v0.9.0-{}.zip", ["sums-foreign-files", "sums-of-no-release"]),
     ],
 )
 def test_other_editions_and_versions_in_the_checksums_do_not_fail(project, key_maker, served, also_listed, codes):
     serve_under_names(project, key_maker, served, also_listed)
-    assert list_codes(project.check().out) == codes
+    assert sorted(list_codes(project.check().out)) == codes
 
 
 @pytest.mark.parametrize(

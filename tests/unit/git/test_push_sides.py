@@ -105,3 +105,25 @@ def test_only_own_changes_on_the_default_branch_skip_review(history, branch, old
     repository = open_repository(top, {"PATH": os.environ["PATH"]})
     sides = find_push_sides(repository, old_tip=ids[old_tip], tip=ids[tip], remote="origin", branch=branch)
     assert sides.skips_review == skips_review
+
+
+@pytest.mark.parametrize(("added_in_merge", "skips_review"), [("", False), ("own\n", True)])
+def test_merge_of_a_file_that_both_sides_edited(tmp_path, added_in_merge, skips_review) -> None:
+    def commit(first, last):
+        (tmp_path / "file").write_text(f"{first}\nsame\n{last}\n")
+        git(tmp_path, "add", "file")
+        git(tmp_path, "commit", "--message=edit")
+        return git(tmp_path, "rev-parse", "HEAD").strip()
+
+    prepare_repository(tmp_path)
+    start = commit("old", "old")
+    git(tmp_path, "update-ref", "refs/remotes/upstream/main", commit("old", "upstream"))
+    git(tmp_path, "reset", "--hard", start)
+    git(tmp_path, "update-ref", "refs/remotes/origin/main", commit("fork", "old"))
+    git(tmp_path, "symbolic-ref", "refs/remotes/origin/HEAD", "refs/remotes/origin/main")
+    git(tmp_path, "merge", "--no-commit", "upstream/main")
+    tip = commit("fork", f"{added_in_merge}upstream")
+
+    repository = open_repository(tmp_path.resolve(), {"PATH": os.environ["PATH"]})
+    sides = find_push_sides(repository, old_tip="origin/main", tip=tip, remote="origin", branch="main")
+    assert sides.skips_review == skips_review

@@ -152,3 +152,12 @@ def test_repackaged_version_may_keep_its_hyphenated_names(version: str) -> None:
         return classify_file_name(name, type_name="widget", version=Version.parse(version)).kind
 
     assert (classify("1.2.3"), classify("1.2.2")) == (FileKind.OTHER, FileKind.FOREIGN_PACKAGE)
+
+
+@pytest.mark.parametrize(
+    ("other", "kind"),
+    [("1.2.3-fips", FileKind.FOREIGN), ("1.2.30", FileKind.FOREIGN_PACKAGE), ("11.2.3", FileKind.FOREIGN_PACKAGE)],
+)
+def test_older_package_is_a_replay_unless_the_version_is_listed(other: str, kind: FileKind) -> None:
+    names = [f"terraform-provider-widget-v{named}-linux-amd64.zip" for named in ("1.2.2", other)]
+    assert classify_listed_files(names, type_name="widget", version=Version.parse("1.2.3"))[names[0]].kind is kind

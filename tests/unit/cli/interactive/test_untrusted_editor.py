@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from pathlib import Path
 
 import pytest
@@ -22,14 +23,14 @@ def test_editor_inside_working_tree_is_rejected(tmp_path: Path, monkeypatch: pyt
     lock_file = tree / ".terraform.lock.hcl"
     for editor in ("vi", f"{tree}/bin/vi", f"{trusted}/../tree/bin/vi"):
         monkeypatch.setenv("PATH", str(tree / "bin"))
-        monkeypatch.setenv("EDITOR", editor)
+        monkeypatch.setenv("EDITOR", shlex.quote(editor))
         with pytest.raises(ToolError, match="inside the working tree"):
             programs.build_editor_command(lock_file, 3)
     monkeypatch.setenv("EDITOR", "vi")
     monkeypatch.setenv("PATH", str(trusted))
     assert programs.build_editor_command(lock_file, 3) == [str(trusted / "vi"), "+3", str(lock_file)]
     assert programs.run(programs.build_editor_command(lock_file, 3)) == 0
-    assert LocalPrograms(editor=f"{trusted}/vi -n").build_editor_command(lock_file, 1)[1] == "-n", (
+    assert LocalPrograms(editor=shlex.join([f"{trusted}/vi", "-n"])).build_editor_command(lock_file, 1)[1] == "-n", (
         "a setting counts first"
     )
 
