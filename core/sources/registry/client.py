@@ -50,6 +50,7 @@ from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTR
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError
 from lockwarden.core.values.hashes import zh_of_digest
+from lockwarden.core.values.path_secrets import PLACEHOLDER, list_path_secrets
 from lockwarden.core.values.url_tokens import list_url_tokens
 from lockwarden.core.values.urls import (
     RELEASE_DATES_QUERY,
@@ -111,7 +112,11 @@ class _VersionsResponse(Struct, frozen=True, dict=True):
 
     def _withhold_credentials(self, warning: str) -> str:
         """Unlike an error message, any other warning stays whole, because the user must be able to follow its links."""
-        if contains_secret(warning, [secret.expose() for secret in self.document.secrets]):
+        secrets = {secret.expose() for secret in self.document.secrets}
+        # A segment of a URL's path may also be the name of a repository, so only that segment is hidden.
+        for segment in sorted(secrets & list_path_secrets(), key=len, reverse=True):
+            warning = warning.replace(segment, PLACEHOLDER)
+        if contains_secret(warning, secrets):
             return WITHHELD
         return warning
 

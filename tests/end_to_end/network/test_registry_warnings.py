@@ -10,7 +10,7 @@ from lockwarden.demo.world import Response
 HONEST = "Retired. The token scopes are at https://wiki.example.test/view?pageId=81234 for now."
 
 
-def list_reported(project, token, warnings):
+def list_reported(project, token, warnings, **variables):
     world = project.publish("old")
 
     def respond(host, path, _headers):
@@ -21,7 +21,9 @@ def list_reported(project, token, warnings):
 
     project.server.serve(respond)
     arguments = ("check", "--format=json")
-    result = project.lockwarden.run(*arguments, folder=project.directory, TF_TOKEN_registry_terraform_io=token)
+    result = project.lockwarden.run(
+        *arguments, folder=project.directory, TF_TOKEN_registry_terraform_io=token, **variables
+    )
     assert "registry-warning" in result.out
     return result.out + result.err
 
@@ -37,3 +39,11 @@ def test_only_the_warning_with_the_token_is_withheld(project, token, encode):
 @pytest.mark.parametrize("token", ["token", "wiki.example", "81234"])
 def test_token_that_is_an_ordinary_word_does_not_hide_an_honest_warning(project, token):
     assert HONEST in list_reported(project, token, [HONEST])
+
+
+def test_only_the_segment_of_a_host_blocks_path_is_hidden(project):
+    settings = project.directory.parent / "proxy.tfrc"
+    services = '{ "providers.v1" = "https://proxy.example.test/remote-2024/" }'
+    settings.write_text(f'host "other.example.test" {{\n  services = {services}\n}}\n')
+    output = list_reported(project, "token", ["remote-2024 is read-only"], TF_CLI_CONFIG_FILE=str(settings))
+    assert "REDACTED is read-only" in output

@@ -9,6 +9,7 @@ from lockwarden.core.sources.registry.package_names import (
     FileKind,
     NameStyle,
     classify_file_name,
+    classify_listed_files,
 )
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
