@@ -221,7 +221,7 @@ async def confirm_on_stalled_disk(d, disk):
 
 
 async def hit(d, *keys):
-    """Unlike `press`, this does not wait for a preview, which itself may be waiting for the write."""
+    """Unlike `press`, this does not wait for a preview."""
     for key in keys:
         d.hit(key)
         await d.handled()
@@ -247,7 +247,7 @@ def test_keys_do_not_stop_a_stalled_write_and_undo_reverts_it(project, disk, wri
         await d.until_shown(f"0 of {len(writer.files)} done")
         assert "press a" not in d.prose.lower() or not d.shows(MirrorScreen)
 
-        await hit(d, writer.key)
+        await d.press(writer.key)
         await return_to_review(d)
         await hit(d, "z")
         assert (d.shows(ReviewScreen), d.message) == (True, BEING_WRITTEN)
@@ -478,6 +478,7 @@ def test_same_policy_edit_during_its_write_is_not_made_twice(project, disk, name
         await preview(d, WRITERS[name])
         await confirm_on_stalled_disk(d, disk)
         await hit(d, *steps)
+        await d.reach(WriteWaitScreen)
         disk.resumed.set()
         await d.settle()
         assert d.shows(ConfirmScreen)

@@ -93,7 +93,7 @@ async def check_stale_confirmation_reopens_diff(d: Driver) -> None:
     await d.press("w", "right", "enter")
     await drop_all(d, keep=PLANTED.text)
     await d.press("right", "enter")
-    assert d.shows(DiffScreen)
+    await d.reach(DiffScreen)
     assert "review the diff again" in d.prose
 
 
