@@ -57,7 +57,7 @@ def test_replay_behind_a_mirror_is_found_only_with_the_origin(project: Project) 
     assert "answer-for-other-release" in list_codes(project.check(mirror, "--with-origin", expected=1).out)
 
 
-def serve_under_names(project: Project, key_maker, served: str, also_listed: str = "") -> None:
+def serve_under_names(project: Project, key_maker, served: str, *also_listed: str) -> None:
     """Lock every listed hash, as `init` does. `{}` in a pattern stands for the hyphenated platform."""
     old = project.releases["old"]
     names, digests = {}, {}
@@ -65,8 +65,8 @@ def serve_under_names(project: Project, key_maker, served: str, also_listed: str
         hyphenated = platform.replace("_", "-")
         names[platform] = "terraform-provider-" + served.format(hyphenated)
         digests[names[platform]] = old.packages[platform].digest
-        if also_listed:
-            digests["terraform-provider-" + also_listed.format(hyphenated)] = sha256(platform.encode()).hexdigest()
+        for name in ("terraform-provider-" + pattern.format(hyphenated) for pattern in also_listed):
+            digests[name] = sha256(name.encode()).hexdigest()
     sums = "".join(f"{digest}  {name}\n" for name, digest in digests.items()).encode()
     signature = key_maker.sign(old.offered[0], sums, at=datetime.now(UTC) - timedelta(days=1))
     responses = {old.sums_path: Response.from_bytes(sums), old.signature_path: Response.from_bytes(signature)}
@@ -102,10 +102,12 @@ def test_other_editions_and_versions_in_the_checksums_do_not_fail(project, key_m
 @pytest.mark.parametrize(
     ("served", "also_listed", "code"),
     [
-        ("widget-v0.9.0-{}.zip", "widget-v1.0.0-{}.zip", "answer-for-other-release"),
-        ("widget-ent-v1.0.0-{}.zip", "widget_1.0.0-{}.zip", "shasum-contradicts-sums"),
+        ("widget-v0.9.0-{}.zip", ["widget-v1.0.0-{}.zip"], "answer-for-other-release"),
+        ("widget-ent-v1.0.0-{}.zip", ["widget_1.0.0-{}.zip"], "shasum-contradicts-sums"),
+        ("widget-ent-v1.0.0-{}.zip", ["widget-v1.0.0-{}.zip", "widget_1.0.0-{}.zip"], "shasum-contradicts-sums"),
+        ("widget_1.0.0_{}-debug.zip", ["widget-v1.0.0-{}.zip"], "shasum-contradicts-sums"),
     ],
 )
 def test_another_listed_file_cannot_stand_for_the_package(project, key_maker, served, also_listed, code):
-    serve_under_names(project, key_maker, served, also_listed)
+    serve_under_names(project, key_maker, served, *also_listed)
     assert code in list_codes(project.check(expected=1).out)

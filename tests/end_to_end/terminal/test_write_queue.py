@@ -521,6 +521,31 @@ def test_quitting_asks_about_a_decision_that_was_made_during_the_write(project, 
     run(scenario)
 
 
+def test_quitting_without_the_decisions_still_waits_for_the_write(project, disk):
+    async def scenario(d):
+        await preview(d, WRITERS["deny a version"])
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "space", "q", "y")
+        await d.until_shown("then quitting")
+        disk.resumed.set()
+        await d.until(lambda: d.app.return_value is not None)
+
+    planted(project)(scenario)
+    assert "deny {" in (project.directory / POLICY).read_text()
+
+
+def test_quitting_during_a_fix_exits_with_the_result_of_the_fixed_files(project, disk):
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "q")
+        disk.resumed.set()
+        await d.until(lambda: d.app.return_value is not None)
+        assert d.app.return_value == 0
+
+    planted(project)(scenario)
+
+
 @pytest.mark.parametrize("name", ["approve a mirror", "conflict"])
 def test_screen_closes_after_its_write_even_below_the_help(project, disk, name):
     run = WRITERS[name].prepare(project)

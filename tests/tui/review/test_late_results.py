@@ -194,7 +194,7 @@ def test_stale_diff_must_be_confirmed_again() -> None:
         assert d.shows(DiffScreen)
         deliver_unseen_results(d)
         await d.press("right", "enter")
-        assert d.shows(DiffScreen)
+        await d.reach(DiffScreen)
         assert RESULTS_CHANGED in d.prose
         assert not disk.saved
         await d.press("right", "enter")

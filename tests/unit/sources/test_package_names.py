@@ -162,3 +162,17 @@ def test_repackaged_version_may_keep_its_hyphenated_names(version: str) -> None:
 def test_older_package_is_a_replay_unless_the_version_is_listed(other: str, kind: FileKind) -> None:
     names = [f"terraform-provider-widget-v{named}-linux-amd64.zip" for named in ("1.2.2", other)]
     assert classify_listed_files(names, type_name="widget", version=Version.parse("1.2.3"))[names[0]].kind is kind
+
+
+@pytest.mark.parametrize(
+    ("older", "kind"),
+    [
+        ("-v1.2.2-linux-amd64.zip", FileKind.FOREIGN),
+        ("_1.2.2-linux-amd64.zip", FileKind.FOREIGN_PACKAGE),
+        ("_1.2.2_linux_amd64.zip", FileKind.FOREIGN_PACKAGE),
+        ("-ent_1.2.3_linux_amd64.zip", FileKind.FOREIGN_PACKAGE),
+    ],
+)
+def test_only_a_fully_hyphenated_package_of_another_release_is_tolerated(older: str, kind: FileKind) -> None:
+    names = [f"terraform-provider-widget{ending}" for ending in (older, "_1.2.3_linux_amd64.zip")]
+    assert classify_listed_files(names, type_name="widget", version=Version.parse("1.2.3"))[names[0]].kind is kind
