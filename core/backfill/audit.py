@@ -17,7 +17,7 @@ from lockwarden.core.registry_metadata.checks import MetadataChecker, check_meta
 from lockwarden.core.registry_metadata.cross_checks import CrossFileChecker
 from lockwarden.core.registry_metadata.findings import MetadataFinding
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State
-from lockwarden.core.registry_metadata.model import compute_package_key, read_metadata
+from lockwarden.core.registry_metadata.model import check_metadata_size, compute_package_key, read_metadata
 from lockwarden.core.registry_metadata.plan import FillCounts, PlannedPackage
 from lockwarden.core.registry_metadata.sampling import CONFIDENCE, Sampler, SampleTarget, compute_error_bound
 from lockwarden.core.registry_metadata.spans import locate_metadata_spans
@@ -228,6 +228,7 @@ def _read_blacklist(root: Path) -> Mapping[str, list[str]]:
         return versions
     try:
         data = read_metadata_bytes(path)
+        check_metadata_size(data, str(path))
         check_json_depth(data)
         document: Any = msgspec.json.decode(data)
         for entry in document.get("providers") or ():

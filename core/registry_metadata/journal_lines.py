@@ -6,6 +6,7 @@ A line has `h1_archive`, computed from the zip's entries, and `h1_dir`, computed
 the zip lists directories as entries. Redirects are recorded without their query strings.
 """
 
+import io
 from collections.abc import Iterable, Mapping
 from enum import StrEnum
 from typing import Final
@@ -140,7 +141,7 @@ def strip_partial_line(data: bytes) -> bytes:
 def read_journal(data: bytes, name: str) -> tuple[JournalLine, ...]:
     """Parse a journal, ignoring an incomplete last line. Raises MetadataError if any other line is corrupt."""
     lines = []
-    for number, text in enumerate(strip_partial_line(data).split(b"\n")[:-1], 1):
+    for number, text in enumerate(io.BytesIO(strip_partial_line(data)), 1):
         try:
             check_json_depth(text)
             line = _DECODER.decode(text)

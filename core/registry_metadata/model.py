@@ -18,6 +18,10 @@ from lockwarden.core.values.json_depth import check_json_depth
 
 MAX_SIZE: Final = 64 * 1024 * 1024
 """Maximum file size in bytes. The largest known file is about 2 MB."""
+MAX_VALUES: Final = 400_000
+"""Estimated by counting commas and opening brackets. A file of 2 MB has about a tenth as many."""
+MAX_OBJECTS: Final = 50_000
+"""Estimated by counting opening braces. Even an empty version or package costs memory, for its findings."""
 EMPTY_DIGEST: Final = hashlib.sha256(b"").hexdigest()
 EMPTY_H1: Final = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
 """The `h1` of a package without files."""
@@ -110,8 +114,7 @@ _DECODER: Final = msgspec.json.Decoder(ProviderMetadata)
 
 def read_metadata(data: bytes, path: str) -> ProviderMetadata:
     """Parse a metadata file. Raises MetadataError, mentioning `path`."""
-    if len(data) > MAX_SIZE:
-        raise MetadataError(f"{path} is too large: {len(data)} bytes (limit: {MAX_SIZE})")
+    check_metadata_size(data, path)
     try:
         check_json_depth(data)
         return _DECODER.decode(data)
@@ -120,6 +123,19 @@ def read_metadata(data: bytes, path: str) -> ProviderMetadata:
             f"{path} is not a valid registry metadata file: {error}",
             hint="correct the JSON, or restore the file from the registry's Git repository",
         ) from error
+
+
+def check_metadata_size(data: bytes, path: str) -> None:
+    """Raise MetadataError if decoding the file would take too much memory."""
+    if len(data) > MAX_SIZE:
+        raise MetadataError(f"{path} is too large: {len(data)} bytes (limit: {MAX_SIZE})")
+    object_count = data.count(b"{")
+    value_count = object_count + data.count(b"[") + data.count(b",")
+    if object_count > MAX_OBJECTS or value_count > MAX_VALUES:
+        raise MetadataError(
+            f"{path} is too large: the limits are {MAX_OBJECTS:,} JSON objects and {MAX_VALUES:,} values",
+            hint="check that this is one of the registry's metadata files, which are rarely larger than 2 MB",
+        )
 
 
 def parse_metadata_path(path: str) -> tuple[str, str] | None:

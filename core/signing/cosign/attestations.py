@@ -4,7 +4,9 @@ Other claims in a bundle, such as file names, are only displayed.
 """
 
 import json
+import re
 from collections.abc import Iterator
+from itertools import islice
 from typing import Any, Final
 
 from msgspec import Struct
@@ -41,9 +43,11 @@ def _split_bundles(data: bytes) -> Iterator[bytes]:
     try:
         document = read_object(data)
     except EvidenceError:
-        lines = [line for line in data.splitlines() if line.strip()]
-        if len(lines) < 2:
+        lines = _iter_nonblank_lines(data)
+        first_lines = list(islice(lines, 2))
+        if len(first_lines) < 2:
             raise
+        yield from first_lines
         yield from lines
         return
     attestations = document.get("attestations")
@@ -55,6 +59,11 @@ def _split_bundles(data: bytes) -> Iterator[bytes]:
         if not isinstance(bundle, dict):
             raise EvidenceError("lists an attestation without its Sigstore bundle (the `bundle` field)")
         yield json.dumps(bundle).encode()
+
+
+def _iter_nonblank_lines(data: bytes) -> Iterator[bytes]:
+    """A list of millions of short lines would take hundreds of megabytes."""
+    return (line[0] for line in re.finditer(rb"[^\r\n]+", data) if line[0].strip())
 
 
 def _parse_bundle(data: bytes, name: str) -> AttestationBundle:

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
+from builders.memory import MIB, assert_peak_memory
 from builders.registry_metadata import FakeTarget, Registry, target
 from builders.tables import table
 
@@ -25,6 +26,7 @@ from lockwarden.core.backfill.runner import BackfillProgress, RunBudget, run_bac
 from lockwarden.core.registry_metadata.journal_lines import JournalLine, State, encode_journal_line, read_journal
 from lockwarden.core.registry_metadata.model import compute_package_key, read_metadata
 from lockwarden.core.registry_metadata.plan import PlannedPackage, Planner
+from lockwarden.core.registry_metadata.spans import locate_metadata_spans
 from lockwarden.core.values.errors import FileChangedError, InputError, MetadataError, ToolError
 
 
@@ -221,6 +223,40 @@ def test_size_outside_int64_is_rejected(number: str) -> None:
     line = encode_journal_line(make_line(target("w"))).replace(b'"size":', b'"size":' + number.encode() + b',"x":', 1)
     with pytest.raises(MetadataError, match="j:1: corrupt"):
         read_journal(line, "j")
+
+
+def test_journal_of_blank_lines_uses_bounded_memory() -> None:
+    data = b"\n" * MIB
+    with assert_peak_memory(2 * MIB), pytest.raises(MetadataError, match="j:1: corrupt"):
+        read_journal(data, "j")
+
+
+@pytest.mark.parametrize(("value", "count"), [({}, 50_000), (0, 400_000), ([[[]]], 100_000)])
+def test_metadata_with_too_many_values_is_rejected(value, count) -> None:
+    assert read_metadata(msgspec.json.encode({"x": [value] * (count - 1)}), "x").versions is None
+    with pytest.raises(MetadataError, match="too large"):
+        read_metadata(msgspec.json.encode({"x": [value] * count}), "x")
+
+
+def test_metadata_of_3000_versions_with_14_platforms_is_read() -> None:
+    (version,) = msgspec.json.decode(Registry([target("w")]).file("acme", "w"))["versions"]
+    version["targets"] *= 14
+    metadata = read_metadata(msgspec.json.encode({"versions": [version] * 3000}), "x")
+    assert sum(len(version.packages) for version in metadata.listed_versions) == 42_000
+
+
+def test_blacklist_with_too_many_values_is_rejected(tmp_path: Path) -> None:
+    Registry([target("w")]).write(tmp_path)
+    (tmp_path / "versions_blacklist.json").write_bytes(msgspec.json.encode({"x": [{}] * 50_000}))
+    audit = MetadataAudit(tmp_path, display_path="x", now=datetime(2026, 1, 1, tzinfo=UTC))
+    with pytest.raises(MetadataError, match="too large"):
+        audit.check(None)
+
+
+def test_long_string_in_metadata_uses_bounded_memory() -> None:
+    data = msgspec.json.encode({"repository": 'x"' * (MIB // 3), "versions": [{}]})
+    with assert_peak_memory(4 * MIB):
+        assert len(locate_metadata_spans(data, "x")) == 1
 
 
 DEEP = b'{"x":' + b"[" * 100_000 + b"]" * 100_000 + b"}"

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from builders.audits import LINUX, MIRROR, SUMS, audit, computed, h1, listed, make_source_result, reported, signed, zh
 from builders.cosign import P256, b64, bundle, cosign_policy, statement, text
+from builders.memory import MIB, assert_peak_memory
 from builders.sigstore import ISSUER, SUBJECT, Json, SigstoreWorld
 from builders.tables import table
 from msgspec.structs import replace
@@ -181,3 +182,9 @@ def test_read_attestation_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
     monkeypatch.setattr(attestation_files, "MAX_BYTES", 10)
     with pytest.raises(InputError, match="larger than the limit"):
         read_attestations(["good.json"], directory=tmp_path)
+
+
+def test_file_of_many_short_lines_uses_bounded_memory() -> None:
+    data = b"{}\n" * (MIB // 3)
+    with assert_peak_memory(2 * MIB), pytest.raises(EvidenceError):
+        parse_attestation_bundles(data, "lines.json")
