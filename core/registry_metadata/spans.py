@@ -13,7 +13,7 @@ from msgspec import Struct
 from lockwarden.core.registry_metadata.canonical import FILE_KEYS, TARGET_KEYS, VERSION_KEYS
 from lockwarden.core.values.errors import MetadataError
 
-_TOKEN: Final = re.compile(rb'[ \t\n\r]*("(?:[^"\\]|\\.)*+"|[{}\[\],:]|[^ \t\n\r{}\[\],:"]+)', re.DOTALL)
+_TOKEN: Final = re.compile(rb'[ \t\n\r]*("(?>[^"\\]|\\.)*+"|[{}\[\],:]|[^ \t\n\r{}\[\],:"]+)', re.DOTALL)
 """Without the possessive `*+`, each character of a string would cost memory for backtracking."""
 
 

@@ -240,7 +240,8 @@ def test_stripped_protection(snap_compare: Compare, size: tuple[int, int], keys:
         assert review is not None
         provider = review.get_provider(EDGE.address)
         hashes = (row.hash for row in provider.rows if row.locked and row.hash != PLANTED)
-        app.decide(review.decisions.decide((HashKey.from_hash(EDGE.address, hash_), Decision.DROP) for hash_ in hashes))
+        decisions = review.decisions.decide((HashKey.from_hash(EDGE.address, hash_), Decision.DROP) for hash_ in hashes)
+        app.screen.decision_actions.apply(decisions, "")
         await press_keys(app, *keys)(pilot)
 
     assert snap_compare(app, terminal_size=size, run_before=before)

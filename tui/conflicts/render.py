@@ -63,7 +63,7 @@ def _describe_unresolved(*providers: ResolvedProvider) -> str:
     return "no acceptable hashes" if refused else "no confirmed hashes"
 
 
-def render_conflict_summary(state: ConflictState, width: int) -> Content:
+def render_conflict_summary(state: ConflictState, width: int, *, is_writing: bool = False) -> Content:
     """Render the cause of the conflict, its sides and whether the resolution can be written."""
     conflict, resolved = state.conflict, state.resolved_file
     if conflict is None:
@@ -82,6 +82,8 @@ def render_conflict_summary(state: ConflictState, width: int) -> Content:
         )
     elif resolved is not None:
         key_hint = expand_keys("press ⟨write resolved⟩ to preview and write")
+        if is_writing:
+            key_hint = "wait until the files are written"
         unaffected = len(resolved.resolution.unchanged)
         text = f"{format_count(len(state.providers), 'provider')} in conflict, {unaffected} unaffected; {key_hint}"
         rows += render_message(TONES[Tone.FOR], text, width)

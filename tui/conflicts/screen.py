@@ -1,5 +1,6 @@
 """The screen for comparing the sides of a conflicted lock file and resolving it."""
 
+from functools import partial
 from typing import ClassVar, Final
 
 from textual import on
@@ -91,13 +92,14 @@ class ConflictScreen(BaseScreen):
     def on_mount(self) -> None:
         self.query_one("#resolved-detail").border_title = Content("Both sides")
         self.follow("resolving", self._draw)
+        self.follow("write_status", lambda *_: self._draw_summary(), init=False)
 
     def on_resize(self) -> None:
         """Place the detail pane beside or below the list."""
         self.set_class(self.size.width >= _SIDE_BY_SIDE_WIDTH, "-beside")
 
     def _draw(self, previous: ConflictState | None, state: ConflictState) -> None:
-        self.query_one("#resolving-summary", ProseView).show(lambda width: render_conflict_summary(state, width))
+        self._draw_summary()
         self.query_one("#resolving-placeholder", PlaceholderView).show(state.placeholder)
         self.query_one("#resolving-placeholder").display = state.placeholder is not None
         self.query_one("#resolving-panes").display = state.placeholder is None
@@ -108,6 +110,11 @@ class ConflictScreen(BaseScreen):
         if self.focused is None and state.placeholder is None:
             self.query_one(ConflictList).focus()
         self.refresh_bindings()
+
+    def _draw_summary(self) -> None:
+        is_writing = self.lockwarden.write_status is not None
+        summary = partial(render_conflict_summary, self.state, is_writing=is_writing)
+        self.query_one("#resolving-summary", ProseView).show(summary)
 
     def explain_disabled(self, action: str) -> str:
         state, name = self.state, action.partition("(")[0]

@@ -1,5 +1,6 @@
 """Apply the review screen's decision actions."""
 
+import os
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import partial
@@ -25,10 +26,11 @@ from lockwarden.tui.review.other_roots import OtherRoots
 from lockwarden.tui.review.stale_input_guard import JUST_CHANGED, StaleInputGuard
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state import review_state as transitions
-from lockwarden.tui.state.files import set_decisions
+from lockwarden.tui.state.files import Files, apply_decisions, set_decisions
 from lockwarden.tui.state.listing import Row
 from lockwarden.tui.state.review_state import ReviewState
 from lockwarden.tui.state.view import View
+from lockwarden.tui.state.write_status import BEING_WRITTEN
 
 _HASH_WIDTH: Final = 18
 """Leaves room for the provider name on a narrow terminal."""
@@ -105,10 +107,14 @@ class DecisionActions:
             if step.decisions or not summary:
                 summary = step.summary
 
+        files = set_decisions(self._app.files, changed)
+        if self._conflicts_with_write(files):
+            self._app.show_message(BEING_WRITTEN)
+            return
         if len(changed) > 1 or changed.keys() - {view.files.current}:
             self._shared_steps.append({path: decisions.current for path, decisions in changed.items()})
             summary = f"added {format_count(len(added), 'hash', 'hashes')} in {format_count(len(changed), 'root')}"
-        self._app.show(set_decisions(self._app.files, changed))
+        self._app.show(files)
         self._app.show_message(summary)
         self._other_roots.show_objections(objections)
 
@@ -141,7 +147,11 @@ class DecisionActions:
             self.apply(after, f"redone: {describe_decision_step(review.decisions, after, review)}")
 
     def _apply_shared(self, decisions: Mapping[Path, Decisions], verb: str) -> None:
-        self._app.show(set_decisions(self._app.files, decisions))
+        files = set_decisions(self._app.files, decisions)
+        if self._conflicts_with_write(files):
+            self._app.show_message(BEING_WRITTEN)
+            return
+        self._app.show(files)
         self._app.show_message(f"{verb} in {format_count(len(decisions), 'root')}")
 
     def _find_shared_undo(self) -> dict[Path, Decisions]:
@@ -170,10 +180,24 @@ class DecisionActions:
 
     def apply(self, decisions: Decisions, summary: str) -> None:
         """Apply decisions to every file with the same entry and show a summary."""
-        other_file_count = self._app.decide(decisions)
+        files, other_file_count = apply_decisions(self._app.files, self._app.files.current, decisions)
+        if self._conflicts_with_write(files):
+            self._app.show_message(BEING_WRITTEN)
+            return
+        self._app.show(files)
         propagation = f"also applied to {format_count(other_file_count, 'other lock file')}" if other_file_count else ""
         if message := "; ".join(part for part in (summary, propagation) if part):
             self._app.show_message(message)
+
+    def _conflicts_with_write(self, after: Files) -> bool:
+        """A decision in a lock file that is being written would be lost, or would apply to the new content."""
+        if self._app.write_status is None:
+            return False
+        before = self._app.files.sessions
+        edited = (path for path, session in after.sessions.items() if session is not before[path])
+        # Roots can share a lock file through symlinks.
+        being_written = set(map(os.path.realpath, self._app.writer.pending_paths))
+        return any(os.path.realpath(path) in being_written for path in edited)
 
     def record(self, review: Review, state: ReviewState) -> None:
         """Record an approval for the selected hash or marked range."""

@@ -111,14 +111,17 @@ class ReviewRenderer:
             self._contents[key] = lay_out_pane(view, situation, width, height)
         return self._contents[key]
 
-    def _draw_frame(self, view: View, situation: Situation) -> None:
-        app = get_review_app(self._screen)
-        setup, state = app.setup, view.state
-        is_writing = hides_result(app.write_status)
+    def draw_header(self, view: View, *, is_writing: bool) -> None:
+        setup = get_review_app(self._screen).setup
         headline = build_headline(
             view.files, view.overview, title=setup.title, note=setup.title_note, is_writing=is_writing
         )
         self._screen.query_one(Header).headline = headline
+
+    def _draw_frame(self, view: View, situation: Situation) -> None:
+        state = view.state
+        is_writing = hides_result(get_review_app(self._screen).write_status)
+        self.draw_header(view, is_writing=is_writing)
 
         banner = self._screen.query_one("#banner", Static)
         width = self._screen.app.size.width - banner.gutter.width

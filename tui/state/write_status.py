@@ -5,8 +5,8 @@ from typing import Final
 from msgspec import Struct
 
 BEING_WRITTEN: Final = "the files are still being written; try again when the write has finished"
-_NEED_LOCK_FILES: Final = frozenset({"accept", "accept_all", "decide", "edit", "redo", "restore", "undo", "write"})
-"""These act on the loaded lock files, which the write is about to replace."""
+_NEED_LOCK_FILES: Final = frozenset({"edit", "restore", "write"})
+"""These act on the loaded lock files, which the write is about to replace. `DecisionActions` judges each decision."""
 _NEED_DISK: Final = frozenset({"approve_package", "fix", "resolve", "versions"})
 """These plan their edits under the policy and the approvals, so they must not see a write that is half done."""
 

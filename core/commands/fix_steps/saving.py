@@ -14,7 +14,7 @@ from lockwarden.core.fix.model import FixedFile, FixResult, list_configuration_e
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.errors import LockwardenError, SaveError
+from lockwarden.core.values.errors import LockwardenError, RollbackError, SaveError
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file, undo_save
 
 _WRITERS: Final = 4
@@ -71,10 +71,11 @@ def save_group(files: Sequence[FixedFile], is_interrupted: Callable[[], bool] = 
             written.append(write)
     except BaseException as error:
         if stuck := _undo(written):
-            raise SaveError(
+            raise RollbackError(
                 f"the upgrade was only partly written ({error}), and these files could not be restored: "
                 + ", ".join(stuck),
                 hint="review them with `git diff`, and undo the edits",
+                paths=tuple(stuck),
             ) from error
         raise
 

@@ -5,13 +5,13 @@ import os
 import subprocess
 import threading
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, PLANTED_ZH, require_widget
 from end_to_end.support.tui.hint_following import confirm, open_repository
 from end_to_end.support.tui.live_review import POLICY
 from fakes.driver import PATIENCE, drive
@@ -294,12 +294,14 @@ def test_quitting_stays_open_after_a_failed_write(project, disk, writer):
         await preview(d, writer)
         disk.room = 0
         await confirm_on_stalled_disk(d, disk)
+        await d.until(lambda: d.app.write_status.is_slow)
         await hit(d, "ctrl+q")
         disk.resumed.set()
         await d.settle()
         assert d.app.return_value is None
         assert NO_SPACE in d.prose
         assert not read_progress(d)
+        assert "Writing files" not in d.lines[0]
         assert not d.app.files.history
         (last_words,) = d.app.write_queue.describe_unfinished()
         assert NO_SPACE in last_words
@@ -632,3 +634,85 @@ def test_edit_during_a_write_of_decisions_does_not_say_that_nothing_was_written(
         assert "nothing was written" not in d.prose.lower()
 
     run(scenario)
+
+
+async def select_planted_hash(d, root):
+    path = next(path for path in d.app.files.sessions if path.parent.name == root)
+    await d.select(d.provider.address, path)
+    assert str(d.row.hash) in {PLANTED_H1, PLANTED_ZH}
+
+
+def planted_differently(project):
+    repository = open_repository(project, "old", "new")
+    repository.lock("billing", "old", PLANTED_H1)
+    repository.lock("network", "new", PLANTED_ZH)
+    project.commit()
+    return repository.open
+
+
+@pytest.mark.parametrize("is_queued", [False, True], ids=["running", "queued"])
+def test_only_decisions_in_the_written_lock_file_are_refused(project, disk, is_queued):
+    async def scenario(d):
+        await select_planted_hash(d, "billing")
+        await d.press("space", "w")
+        await d.reach(FileDiffScreen)
+        async with AsyncExitStack() as stack:
+            if is_queued:
+                await stack.enter_async_context(d.app.loader.pause_polling())
+                await hit(d, "y")
+            else:
+                await confirm_on_stalled_disk(d, disk)
+            confirmed = d.review.decisions
+            await hit(d, "space")
+            assert (d.message, d.review.decisions) == (BEING_WRITTEN, confirmed)
+
+            await select_planted_hash(d, "network")
+            await hit(d, "space")
+        disk.resumed.set()
+        await d.settle()
+        assert PLANTED_H1 not in project.read_lock("billing")
+        assert PLANTED_ZH in project.read_lock("network")
+
+        await d.press("w")
+        await confirm(d)
+        assert PLANTED_ZH not in project.read_lock("network")
+
+    planted_differently(project)(scenario)
+
+
+def test_conflict_screen_closes_before_the_reload(project, disk):
+    async def scenario(d):
+        await preview(d, WRITERS["conflict"])
+        await confirm_on_stalled_disk(d, disk)
+        assert "press w" not in d.prose
+        async with d.app.loader._lock:
+            disk.resumed.set()
+            await d.until(lambda: d.app.write_status.is_reloading)
+            await d.handled()
+            await hit(d, "slash", *"sql")
+        await d.settle()
+        assert d.state.filter.text == "sql"
+
+    conflicted(project)(scenario)
+
+
+def test_upgrade_whose_rollback_fails_says_so_and_can_be_undone(project, disk):
+    repository = open_repository(project, "old", "new")
+    project.write({f"{root}/main.tf": require_widget("1.0.0") for root in ROOTS})
+    project.commit()
+    before = disk.read()
+
+    async def scenario(d):
+        await preview(d, WRITERS["upgrade"])
+        disk.room = 1
+        await confirm(d)
+        assert disk.list_changed(before) == {"billing/main.tf"}
+        assert "nothing was written" not in d.prose.lower()
+
+        disk.room = None
+        await return_to_review(d)
+        await d.press("z")
+        await confirm(d)
+        assert disk.read() == before
+
+    repository.open(scenario)

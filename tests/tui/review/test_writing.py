@@ -53,7 +53,7 @@ async def drop_all(d: Driver, *, keep: str = "") -> None:
     await d.select(EDGE.address)
     keys = [HashKey.from_hash(d.provider.address, row.hash) for row in d.provider.rows if row.locked]
     chosen = [(key, Decision.UNDECIDED if key.hash == keep else Decision.DROP) for key in keys]
-    d.app.decide(d.review.decisions.decide(chosen))
+    d.review_screen.decision_actions.apply(d.review.decisions.decide(chosen), "")
     await d.handled()
 
 
