@@ -10,6 +10,7 @@ from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, Conflict
 from lockwarden.core.reports.model.diffs import DiffLine, Sign, compute_diff
 from lockwarden.core.reports.model.reason_lines import GLYPHS, format_hash_row, format_reasons
 from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions, complete_commands
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.amounts import format_count, summarize_names
@@ -17,7 +18,7 @@ from lockwarden.core.values.amounts import format_count, summarize_names
 _MAX_LISTED_HUNKS: Final = 12
 
 
-def render_resolution_text(resolved_file: ResolvedFile) -> Iterator[str]:
+def render_resolution_text(resolved_file: ResolvedFile, options: RepeatedOptions = NO_OPTIONS) -> Iterator[str]:
     result = resolved_file.resolution
     yield f"{resolved_file.path}: {describe_conflict(result.conflict)}"
     for side in result.conflict.sides:
@@ -35,6 +36,8 @@ def render_resolution_text(resolved_file: ResolvedFile) -> Iterator[str]:
     for provider in result.providers:
         yield ""
         yield from render_resolved_provider(provider)
+        for note in provider.notes:
+            yield f"    · {complete_commands(note, [resolved_file.path], options)}"
     if resolved_file.after is not None:
         yield ""
         yield "Diff"
@@ -66,7 +69,6 @@ def render_resolved_provider(provider: ResolvedProvider) -> Iterator[str]:
     yield f"  {format_selected_version(provider)}"
     for text in render_omitted_hashes(provider):
         yield f"    {text}"
-    yield from (f"    · {note}" for note in provider.notes)
 
 
 def format_candidate(candidate: Candidate) -> str:

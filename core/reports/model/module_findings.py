@@ -1,11 +1,15 @@
 """Collect module findings, most severe first, with credentials redacted from source addresses."""
 
-from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections import Counter, defaultdict
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from functools import cache
+from pathlib import Path
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.rules.findings import ModuleFinding, compute_module_exit_code
 from lockwarden.core.modules.rules.findings import collect_module_findings as collect_call_findings
@@ -13,7 +17,8 @@ from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
-from lockwarden.core.reports.model.reason_lines import format_hint_line
+from lockwarden.core.reports.model.reason_lines import HintLine, format_hint_line
+from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
 from lockwarden.core.review.model.status import ReviewStatus, get_status_for_exit_code
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.source_redaction import redact_committed_source
@@ -33,6 +38,8 @@ class LocatedModuleFinding(Struct, frozen=True, kw_only=True):
     """The module call's name, if there is a call."""
     source: str = ""
     """The redacted source address."""
+    root: str = ""
+    """The directory of the root that makes the call, if there is a call."""
 
     @property
     def release(self) -> str:
@@ -50,6 +57,35 @@ def collect_module_findings(review: ModuleReview) -> tuple[LocatedModuleFinding,
     return sort_module_findings(
         (*(located for lock in review.locks for located in iter_module_lock_findings(lock)), *findings)
     )
+
+
+def complete_module_findings(
+    findings: Sequence[LocatedModuleFinding], options: RepeatedOptions
+) -> list[LocatedModuleFinding]:
+    """Without a path, `modules --lock` would also lock the unreviewed modules of other roots."""
+
+    def identify_advice(located: LocatedModuleFinding) -> Hashable:
+        # Without a base, one short command covers all the reported modules.
+        if not options.spares_other_roots:
+            return located.finding.hint
+        return located.source, located.finding.hint
+
+    lock_files: defaultdict[Hashable, list[str]] = defaultdict(list)
+    for located in findings:
+        lock_files[identify_advice(located)].append(str(Path(located.root, LOCK_FILE_NAME)))
+
+    @cache  # Hundreds of roots can share one command.
+    def complete(advice: Hashable, hint: str) -> str:
+        return complete_commands(hint, lock_files[advice], options)
+
+    return [_set_hint_line(located, complete(identify_advice(located), located.finding.hint)) for located in findings]
+
+
+def _set_hint_line(located: LocatedModuleFinding, hint: str) -> LocatedModuleFinding:
+    if not hint:
+        return located
+    details = (line for line in located.finding.lines if not isinstance(line, HintLine))
+    return replace(located, finding=replace(located.finding, lines=(*details, format_hint_line(hint))))
 
 
 def sort_module_findings(findings: Iterable[LocatedModuleFinding]) -> tuple[LocatedModuleFinding, ...]:
@@ -77,10 +113,10 @@ def _iter_listing_findings(listing: ModuleListing) -> Iterator[LocatedModuleFind
         )
         yield LocatedModuleFinding(path=problem.path, finding=finding)
     for listed in listing.calls:
-        yield from iter_call_findings(listed)
+        yield from iter_call_findings(listed, listing.path)
 
 
-def iter_call_findings(listed: ListedCall) -> Iterator[LocatedModuleFinding]:
+def iter_call_findings(listed: ListedCall, root: str) -> Iterator[LocatedModuleFinding]:
     call = listed.call
     source = redact_committed_source(call.source) if call.source else ""
     # Rebuilt from the redacted address, because the line in the file may contain credentials.
@@ -88,7 +124,9 @@ def iter_call_findings(listed: ListedCall) -> Iterator[LocatedModuleFinding]:
     source_line = f'  {attribute} "{source}"' if source and not call.is_indirect else ""
     for module_finding in collect_call_findings(listed):
         finding = _convert_finding(module_finding, call.line, f"source {source}" if source else "", source_line)
-        yield LocatedModuleFinding(path=call.path, finding=finding, name=format_call_name(listed), source=source)
+        yield LocatedModuleFinding(
+            path=call.path, finding=finding, name=format_call_name(listed), source=source, root=root
+        )
 
 
 def iter_module_lock_findings(lock: LockReview) -> Iterator[LocatedModuleFinding]:

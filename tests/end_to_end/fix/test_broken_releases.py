@@ -147,6 +147,7 @@ def test_only_a_newer_pre_release_is_named_as_unchecked(project: Project, key_ma
     project.write({POLICY: render_rule("deny", 'versions = "= 1.0.0"', 'reason = "broken"')})
     (hint,) = list_hints(project.check(expected=1).out)
     assert (other in hint, "No other version" in hint) == (is_named, not is_named)
+    assert "ask the publisher" in hint
 
 
 def test_failed_request_is_not_taken_for_a_broken_release(project: Project) -> None:

@@ -77,6 +77,9 @@ def test_many_conflicts_and_other_versions_are_counted() -> None:
     assert lines[0].endswith(" and 2 more")
     assert "    omitted: 2 hashes for a version that was not selected" in lines
     assert any(line.startswith("    · darwin_arm64 no longer has an h1 hash") for line in lines)
+    conflict = replace(resolved.resolution.conflict, path="prod/.terraform.lock.hcl")
+    in_root = render_resolution_text(replace(resolved, resolution=replace(resolved.resolution, conflict=conflict)))
+    assert any("`lockwarden lock --platform darwin_arm64 prod`" in line for line in in_root)
 
 
 def test_json_report_is_complete_and_matches_schema() -> None:
