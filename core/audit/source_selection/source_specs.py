@@ -15,6 +15,7 @@ from lockwarden.core.system.symlinks import make_absolute_directory
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.mirror_locations import MAX_LENGTH, SCHEME, network_mirror_location, oci_mirror_location
+from lockwarden.core.values.path_secrets import PLACEHOLDER
 from lockwarden.core.values.source_redaction import redact_source
 from lockwarden.core.values.url_tokens import hide_url_tokens
 
@@ -75,6 +76,12 @@ def parse_source_spec(text: str, *, directory: Path, insecure_hosts: frozenset[s
         if text.startswith(prefix):
             return SourceSpec(kind=kind, location=_resolve_directory(text.removeprefix(prefix), directory))
     if match := SCHEME.match(text):
+        # The mirror would seem to be empty, so `fix` could remove the hashes of its builds.
+        if PLACEHOLDER in text.split("/"):
+            raise InputError(
+                f"invalid source: the URL contains {PLACEHOLDER}, which reports show in place of a possible token",
+                hint="use your mirror's real URL",
+            )
         scheme = match["scheme"].lower()
         if scheme == "oci":
             return SourceSpec(kind=SourceKind.OCI_MIRROR, location=oci_mirror_location(text[match.end() :]))

@@ -39,7 +39,7 @@ class LocatedModuleFinding(Struct, frozen=True, kw_only=True):
     source: str = ""
     """The redacted source address."""
     root: str = ""
-    """The directory of the root that makes the call, if there is a call."""
+    """The root's directory. Empty for a finding in the module lock."""
 
     @property
     def release(self) -> str:
@@ -68,7 +68,7 @@ def complete_module_findings(
         # Without a base, one short command covers all the reported modules.
         if not options.spares_other_roots:
             return located.finding.hint
-        return located.source, located.finding.hint
+        return located.path, located.finding.line, located.finding.hint
 
     lock_files: defaultdict[Hashable, list[str]] = defaultdict(list)
     for located in findings:
@@ -111,7 +111,7 @@ def _iter_listing_findings(listing: ModuleListing) -> Iterator[LocatedModuleFind
             message=problem.message,
             line=problem.line or None,
         )
-        yield LocatedModuleFinding(path=problem.path, finding=finding)
+        yield LocatedModuleFinding(path=problem.path, finding=finding, root=listing.path)
     for listed in listing.calls:
         yield from iter_call_findings(listed, listing.path)
 
