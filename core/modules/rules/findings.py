@@ -17,7 +17,6 @@ from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, get_
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.hints import quote_command
 
-_LOCK_COMMAND: Final = quote_command("modules", "--lock")
 _SECRET_HINT: Final = (
     "rotate the secret, and move it from `source` to a Git credential helper, .netrc or the CLI configuration"
 )
@@ -28,12 +27,13 @@ _INSTALL_FIRST_HINT: Final = (
 _REINSTALL_HINT: Final = "run `terraform init` or `tofu init` to reinstall the module"
 _MOVED_HINT: Final = Hint(
     "find out why the module changed upstream. To accept the change, remove the module's entry from "
-    ".lockwarden/modules.hcl and run " + _LOCK_COMMAND,
+    ".lockwarden/modules.hcl and run " + quote_command("modules", "--lock"),
     Action.ACCEPT_MOVED_MODULE,
 )
 _UPGRADE_HINT: Final = Hint(
     "review the release with `lockwarden modules --diff`. To accept it, remove the module's entry from "
-    ".lockwarden/modules.hcl, run `terraform get -update` (or `tofu get -update`), then run " + _LOCK_COMMAND,
+    ".lockwarden/modules.hcl, run `terraform get -update` (or `tofu get -update`), then run "
+    + quote_command("modules", "--lock"),
     Action.ACCEPT_MOVED_MODULE,
 )
 _RELOCKED_HINT: Final = Hint(
@@ -149,7 +149,7 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
                 code=ProblemCode.MODULE_NOT_LOCKED,
                 severity=Severity.ERROR,
                 message="this module source is not in the module lock (.lockwarden/modules.hcl)",
-                hint=Hint("review the module, then run " + _LOCK_COMMAND, Action.LOCK_MODULE),
+                hint=Hint("review the module, then run " + quote_command("modules", "--lock"), Action.LOCK_MODULE),
             )
         return
     relocked = change is not None and change.kind is LockChangeKind.RELOCKED and not change.is_trusted
@@ -191,7 +191,8 @@ def _advise_on_uncompared_files(listed: ListedCall) -> str:
     if listed.new_entry is not None and listed.new_entry.files:
         return "merge this change, which adds the file hashes. Until then, the base's module lock applies"
     return Hint(
-        "remove the module's entry from .lockwarden/modules.hcl, run `init`, then run " + _LOCK_COMMAND,
+        "remove the module's entry from .lockwarden/modules.hcl, run `init`, then run "
+        + quote_command("modules", "--lock"),
         Action.INSTALL_AND_LOCK_MODULE,
     )
 
@@ -262,7 +263,7 @@ def _check_added_entry(revision: str, current_revision: str, files: LockedFilesS
             message=f"the new module lock entry does not match the upstream module: {detail}",
             hint=Hint(
                 "remove the entry from .lockwarden/modules.hcl and reinstall the module. Then run "
-                + _LOCK_COMMAND
+                + quote_command("modules", "--lock")
                 + " and review the diff",
                 Action.REINSTALL_MODULE,
             ),
@@ -288,7 +289,7 @@ def _check_added_entry(revision: str, current_revision: str, files: LockedFilesS
             message=f"the new module lock entry was not verified: {detail}",
             hint=Hint(
                 "remove the entry from .lockwarden/modules.hcl, then run "
-                + _LOCK_COMMAND
+                + quote_command("modules", "--lock")
                 + " on a machine that can reach the module source",
                 Action.LOCK_MODULE_REVISION,
             ),

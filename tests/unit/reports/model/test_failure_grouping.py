@@ -13,12 +13,14 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
+from lockwarden.core.reports.ci.gitlab import _omit_explained_hashes
 from lockwarden.core.reports.junit import FILE_CASE, render_junit
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.model.failures import group_findings
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.sarif import render_sarif
+from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.verdicts.reasons import ReasonKind, make_open_reason
 from lockwarden.core.values.addresses import ProviderAddress
@@ -214,3 +216,13 @@ def test_providers_without_hashes_are_grouped() -> None:
     codes = [result["ruleId"] for result in get_sarif_results(make_run_result(review_entries(entries, *audits)))]
     assert codes.count("connection-refused") == 1
     assert "incomplete" not in codes
+
+
+@pytest.mark.parametrize("has_cause", [True, False])
+def test_gitlab_omits_a_hash_only_beside_an_entry_for_its_cause(has_cause) -> None:
+    run = make_run(make_failure(), origin_with(LINUX), origin_with(LINUX))
+    findings = [item for item in collect_findings_with_coverage(run) if item.provider.address == ADDRESSES[0]]
+    if not has_cause:
+        findings = [item for item in findings if item.finding.code is not PROBLEM.code]
+    codes = {item.finding.code for item in _omit_explained_hashes(findings, run)}
+    assert (ProblemCode.UNCHECKED in codes) == (not has_cause)
