@@ -716,3 +716,29 @@ def test_upgrade_whose_rollback_fails_says_so_and_can_be_undone(project, disk):
         assert disk.read() == before
 
     repository.open(scenario)
+
+
+def test_quitting_after_a_write_of_decisions_asks_about_those_in_another_root(project, disk):
+    async def scenario(d):
+        await select_planted_hash(d, "billing")
+        await d.press("space", "w")
+        await d.reach(FileDiffScreen)
+        await confirm_on_stalled_disk(d, disk)
+        await select_planted_hash(d, "network")
+        await hit(d, "space", "q")
+        disk.resumed.set()
+        await d.until(lambda: d.app.return_value is not None or d.shows(QuitScreen))
+        assert d.app.return_value is None
+
+    planted_differently(project)(scenario)
+
+
+def test_partly_failed_resolution_closes_the_screen_of_the_resolved_file(project, disk):
+    async def scenario(d):
+        await preview(d, WRITERS["conflict"])
+        disk.room = 1
+        await confirm(d)
+        await hit(d, "escape")
+        assert d.shows(ReviewScreen)
+
+    conflicted(project)(scenario)

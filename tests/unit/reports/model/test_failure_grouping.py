@@ -12,7 +12,7 @@ from builders.run_results import locked, make_run_result, review_entries
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
+from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult, Suppression
 from lockwarden.core.reports.ci.gitlab import _omit_explained_hashes
 from lockwarden.core.reports.junit import FILE_CASE, render_junit
 from lockwarden.core.reports.markdown.report import markdown_report
@@ -226,3 +226,11 @@ def test_gitlab_omits_a_hash_only_beside_an_entry_for_its_cause(has_cause) -> No
         findings = [item for item in findings if item.finding.code is not PROBLEM.code]
     codes = {item.finding.code for item in _omit_explained_hashes(findings, run)}
     assert (ProblemCode.UNCHECKED in codes) == (not has_cause)
+
+
+def test_ignored_finding_is_not_merged_into_a_shared_failure() -> None:
+    run = make_run(*[make_failure()] * 3)
+    first, *others = (item for item in collect_findings_with_coverage(run) if item.finding.code is PROBLEM.code)
+    ignored = replace(first, finding=replace(first.finding, ignored_by=Suppression(rule="policy:1", reason="known")))
+    kept, merged = group_findings([ignored, *others], run.files).findings
+    assert (kept, merged.finding.ignored_by) == (ignored, None)
