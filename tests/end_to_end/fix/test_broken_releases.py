@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, make_release, render_header
+from end_to_end.support.modules.module_packages import call
 from end_to_end.support.registries.incidents import (
     POLICY,
     deny_versions,
@@ -148,6 +149,26 @@ def test_only_a_newer_pre_release_is_named_as_unchecked(project: Project, key_ma
     (hint,) = list_hints(project.check(expected=1).out)
     assert (other in hint, "No other version" in hint) == (is_named, not is_named)
     assert "ask the publisher" in hint
+
+
+def test_broken_release_names_an_unchecked_pre_release(project: Project, key_maker) -> None:
+    key = project.releases["old"].offered[0]
+    project.releases = project.releases | {"pre-release": make_release(key_maker, key, ADDRESS, "1.1.0-alpha")}
+    publish_without_files(project, ["old", "pre-release"], ["old"])
+    output = project.check(expected=3).out
+    assert "1.1.0-alpha" in output
+    assert "No other version" not in output
+
+
+def test_pin_in_a_shared_module_gets_one_upgrade_for_its_roots(project: Project) -> None:
+    project.publish("old", "new")
+    project.write({POLICY: render_rule("deny", 'versions = "= 1.0.0"', 'reason = "broken"')})
+    project.write({"shared/main.tf": require_widget("1.0.0")})
+    for root in ("dev", "prod"):
+        project.write({f"{root}/main.tf": call("shared", "../shared"), f"{root}/{LOCK_FILE}": project.render("old")})
+    project.commit()
+    report = project.check("dev", "prod", "--format=gitlab", expected=1).out
+    assert report.count("--edit-constraints") == report.count(" dev prod`") == 2
 
 
 def test_failed_request_is_not_taken_for_a_broken_release(project: Project) -> None:
