@@ -151,6 +151,19 @@ def test_only_a_newer_pre_release_is_named_as_unchecked(project: Project, key_ma
     assert "ask the publisher" in hint
 
 
+def test_provider_with_only_pre_releases_is_not_given_up(project: Project, key_maker) -> None:
+    key = project.releases["old"].offered[0]
+    releases = {version: make_release(key_maker, key, ADDRESS, version) for version in ("1.0.0-alpha", "1.1.0-alpha")}
+    project.releases = project.releases | releases
+    project.publish(*releases)
+    project.lock_file.write_text(project.render("1.0.0-alpha"))
+    project.write({"main.tf": require_widget("1.0.0-alpha")})
+    project.write({POLICY: render_rule("deny", 'versions = "= 1.0.0-alpha"', 'reason = "broken"')})
+    output = project.check(expected=1).out
+    assert "1.1.0-alpha" in output
+    assert "ask the publisher" not in output
+
+
 def test_broken_release_names_an_unchecked_pre_release(project: Project, key_maker) -> None:
     key = project.releases["old"].offered[0]
     project.releases = project.releases | {"pre-release": make_release(key_maker, key, ADDRESS, "1.1.0-alpha")}
