@@ -172,4 +172,7 @@ def map_source_directory(source: str, change: Callable[[str], str]) -> str:
     if source == "direct" or SCHEME.match(source):
         return source
     prefix = next((prefix for prefix in _LOCAL_PREFIXES if source.startswith(prefix)), "")
-    return prefix + change(source.removeprefix(prefix))
+    changed = prefix + change(source.removeprefix(prefix))
+    if changed == "direct":  # That would select the origin registry.
+        return "./direct"
+    return changed
