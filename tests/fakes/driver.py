@@ -124,6 +124,12 @@ class Driver:
         if workers and self.app.screen_stack:
             await self.until(lambda: not self.shows(ReviewScreen) or all(worker.is_finished for worker in workers))
 
+    async def finish_quitting(self) -> None:
+        """Quitting checks the files once more, so the app can exit after the message queues are empty."""
+        workers = [worker for worker in self.app.workers if worker.group == "leave"]
+        async with asyncio.timeout(PATIENCE):
+            await asyncio.gather(*(worker.wait() for worker in workers), return_exceptions=True)
+
     def hit(self, *keys: str) -> None:
         """Press keys without waiting for them to be handled."""
         for key in keys:
@@ -376,6 +382,7 @@ def drive(app: LockwardenApp, *scenarios: Scenario, size: tuple[int, int] = (120
                     await scenario(driver)
                 if app.is_running:
                     await driver.handled()
+                    await driver.finish_quitting()
                 if app.is_running and THOROUGH:
                     assert driver.lines  # The final screen can be drawn.
         return -1 if app.return_value is None else app.return_value
