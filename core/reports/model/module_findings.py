@@ -1,15 +1,11 @@
 """Collect module findings, most severe first, with credentials redacted from source addresses."""
 
-from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterable, Iterator, Sequence
-from functools import cache
-from pathlib import Path
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from msgspec import Struct
-from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.rules.findings import ModuleFinding, compute_module_exit_code
 from lockwarden.core.modules.rules.findings import collect_module_findings as collect_call_findings
@@ -17,8 +13,7 @@ from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
-from lockwarden.core.reports.model.reason_lines import HintLine, format_hint_line
-from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
+from lockwarden.core.reports.model.reason_lines import format_hint_line
 from lockwarden.core.review.model.status import ReviewStatus, get_status_for_exit_code
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.source_redaction import redact_committed_source
@@ -57,35 +52,6 @@ def collect_module_findings(review: ModuleReview) -> tuple[LocatedModuleFinding,
     return sort_module_findings(
         (*(located for lock in review.locks for located in iter_module_lock_findings(lock)), *findings)
     )
-
-
-def complete_module_findings(
-    findings: Sequence[LocatedModuleFinding], options: RepeatedOptions
-) -> list[LocatedModuleFinding]:
-    """Without a path, `modules --lock` would also lock the unreviewed modules of other roots."""
-
-    def identify_advice(located: LocatedModuleFinding) -> Hashable:
-        # Without a base, one short command covers all the reported modules.
-        if not options.spares_other_roots:
-            return located.finding.hint
-        return located.path, located.finding.line, located.finding.hint
-
-    lock_files: defaultdict[Hashable, list[str]] = defaultdict(list)
-    for located in findings:
-        lock_files[identify_advice(located)].append(str(Path(located.root, LOCK_FILE_NAME)))
-
-    @cache  # Hundreds of roots can share one command.
-    def complete(advice: Hashable, hint: str) -> str:
-        return complete_commands(hint, lock_files[advice], options)
-
-    return [_set_hint_line(located, complete(identify_advice(located), located.finding.hint)) for located in findings]
-
-
-def _set_hint_line(located: LocatedModuleFinding, hint: str) -> LocatedModuleFinding:
-    if not hint:
-        return located
-    details = (line for line in located.finding.lines if not isinstance(line, HintLine))
-    return replace(located, finding=replace(located.finding, lines=(*details, format_hint_line(hint))))
 
 
 def sort_module_findings(findings: Iterable[LocatedModuleFinding]) -> tuple[LocatedModuleFinding, ...]:

@@ -2,10 +2,8 @@
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 from typing import Final
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.modules.model.comparison import CopyState
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
@@ -13,7 +11,6 @@ from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved
 from lockwarden.core.modules.rules.findings import collect_module_findings
 from lockwarden.core.reports.model.limits import truncate_text
-from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.source_redaction import redact_committed_source
@@ -39,7 +36,7 @@ def format_module_listings(listings: Sequence[ModuleListing]) -> Iterator[str]:
             yield ""
         yield f"{listing.path}: {_format_counts(listing)}"
         for call in listing.calls:
-            yield from _format_call(call, listing.path)
+            yield from _format_call(call)
         if listing.not_installed:
             init, count = f"{listing.client.command} init", listing.not_installed
             yield (
@@ -55,7 +52,7 @@ def explain_module_calls(listings: Sequence[ModuleListing], key: str) -> Iterato
         if calls:
             yield f"{listing.path}: {listing.client.command}"
         for call in calls:
-            yield from _format_call(call, listing.path)
+            yield from _format_call(call)
 
 
 def _format_counts(listing: ModuleListing) -> str:
@@ -64,7 +61,7 @@ def _format_counts(listing: ModuleListing) -> str:
     return "; ".join([total, *(f"{counts[pinning]} {pinning.label}" for pinning in Pinning if counts[pinning])])
 
 
-def _format_call(listed: ListedCall, root: str) -> Iterator[str]:
+def _format_call(listed: ListedCall) -> Iterator[str]:
     call, classified = listed.call, listed.classification
     kind = f", {classified.kind}" if classified.kind and classified.kind != classified.pinning else ""
     location = f"{call.path}:{call.line}"
@@ -88,8 +85,7 @@ def _format_call(listed: ListedCall, root: str) -> Iterator[str]:
     for finding in collect_module_findings(listed):
         glyph = SIGNS[finding.severity]
         yield f"      {glyph} {finding.message}"
-        hint = complete_commands(finding.hint, [str(Path(root, LOCK_FILE_NAME))])
-        yield f"        → {hint}"
+        yield f"        → {finding.hint}"
 
 
 def _format_resolution(resolved: Resolved) -> Iterator[str]:
