@@ -17,6 +17,9 @@ _INVISIBLE: Final = frozenset(
 ) | frozenset(range(0xE0100, 0xE01F0))
 """Invisible characters that Python considers printable, such as fillers, joiners and variation selectors."""
 
+_NOT_PRINTABLE_ASCII: Final = LazyPattern(r"[^ -~]+")
+"""Only these characters need a closer look, so one arrow does not slow down a long line."""
+
 _MARKS: Final = frozenset({"Mn", "Me"})
 _MAX_MARKS: Final = 3
 """Maximum consecutive combining marks. Real text needs two or three, and more can obscure the lines above."""
@@ -46,9 +49,13 @@ def escape_controls(value: str) -> str:
     """
     if value.isascii() and value.isprintable():
         return value
+    return _NOT_PRINTABLE_ASCII.sub(_escape_run, value)
+
+
+def _escape_run(match: re.Match[str]) -> str:
     escaped = []
     marks = 0
-    for char in value:
+    for char in match[0]:
         marks = marks + 1 if unicodedata.category(char) in _MARKS else 0
         hidden = not char.isprintable() or ord(char) in _INVISIBLE or marks > _MAX_MARKS
         escaped.append(format_code_point(char) if hidden else char)
