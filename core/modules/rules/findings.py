@@ -13,10 +13,13 @@ from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKin
 from lockwarden.core.modules.model.module_lock import LockComparison
 from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
+from lockwarden.core.modules.model.sources import Getter
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, get_severity_exit_code, select_exit_code
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.hints import quote_command
 
+_LOCKED_FROM_INSTALLED_COPY: Final = frozenset({Getter.S3.value, Getter.GCS.value, Getter.HG.value})
+"""Lockwarden cannot download these kinds of source."""
 _SECRET_HINT: Final = (
     "rotate the secret, and move it from `source` to a Git credential helper, .netrc or the CLI configuration"
 )
@@ -149,7 +152,7 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
                 code=ProblemCode.MODULE_NOT_LOCKED,
                 severity=Severity.ERROR,
                 message="this module source is not in the module lock (.lockwarden/modules.hcl)",
-                hint=Hint("review the module, then run " + quote_command("modules", "--lock"), Action.LOCK_MODULE),
+                hint=_advise_on_unlocked_module(listed),
             )
         return
     relocked = change is not None and change.kind is LockChangeKind.RELOCKED and not change.is_trusted
@@ -185,6 +188,13 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
             message=f"the installed files were not compared with the module lock: {comparison.unchecked_reason}",
             hint=_advise_on_uncompared_files(listed),
         )
+
+
+def _advise_on_unlocked_module(listed: ListedCall) -> str:
+    steps = "review the module"
+    if listed.classification.kind in _LOCKED_FROM_INSTALLED_COPY:
+        steps = "run `init` in this root if the module is not installed there. Review the module"
+    return Hint(f"{steps}, then run " + quote_command("modules", "--lock"), Action.LOCK_MODULE)
 
 
 def _advise_on_uncompared_files(listed: ListedCall) -> str:

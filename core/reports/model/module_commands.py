@@ -12,9 +12,10 @@ from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.module_findings import LocatedModuleFinding
+from lockwarden.core.reports.model.module_lines import suggest_locking_together
 from lockwarden.core.reports.model.reason_lines import HintLine, format_hint_line
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands, needs_search
-from lockwarden.core.values.hints import Command, find_remedy, quote_command
+from lockwarden.core.values.hints import Command, find_remedy
 
 
 def complete_module_findings(
@@ -42,7 +43,7 @@ def complete_module_findings(
 
         hints = [complete_commands(hint, selected, options)]
         if selected != same_problem:
-            hints.append(complete_commands(_suggest_locking_together(len(same_problem)), same_problem, options))
+            hints.append(complete_commands(suggest_locking_together(len(same_problem)), same_problem, options))
         return hints
 
     completed = []
@@ -72,11 +73,6 @@ def _group_lock_files(
         lock_files[key].add(str(Path(located.root, LOCK_FILE_NAME)))
     groups = {key: frozenset(files) for key, files in lock_files.items()}
     return [groups[key] for key in keys]
-
-
-def _suggest_locking_together(root_count: int) -> str:
-    condition = f"if you have reviewed the modules of all {root_count} roots with this problem"
-    return f"{condition}, lock them together with " + quote_command("modules", "--lock")
 
 
 def _set_hints(located: LocatedModuleFinding, hints: Sequence[str]) -> LocatedModuleFinding:
