@@ -66,8 +66,10 @@ def _list_sources_to_lock(findings: Sequence[LocatedModuleFinding]) -> dict[str,
 def _group_lock_files(
     findings: Sequence[LocatedModuleFinding], identify: Callable[[LocatedModuleFinding], Hashable]
 ) -> list[frozenset[str]]:
-    """For each finding, return the lock files of all findings with the same hint and the same key."""
-    keys = [(located.finding.hint, identify(located)) for located in findings]
+    """For each finding, return the lock files of all findings with the same code, command and key."""
+    keys = [
+        (located.finding.code, find_remedy(located.finding.hint, Command), identify(located)) for located in findings
+    ]
     lock_files: defaultdict[Hashable, set[str]] = defaultdict(set)
     for key, located in zip(keys, findings, strict=True):
         lock_files[key].add(str(Path(located.root, LOCK_FILE_NAME)))

@@ -56,7 +56,7 @@ def format_module_listings(listings: Sequence[ModuleListing]) -> Iterator[str]:
 
 
 def suggest_locking_together(root_count: int, problem: str = "this problem") -> str:
-    condition = f"if you have reviewed the modules of all {root_count} roots with {problem}"
+    condition = f"if you have reviewed the modules of the {root_count} roots with {problem}"
     return f"{condition}, lock them together with " + quote_command("modules", "--lock")
 
 
