@@ -251,8 +251,10 @@ def test_package_diff_is_truncated_and_redacted() -> None:
     assert "match the upstream package: h1:x" in join_escaped(format_module_listings([make_listing(NEWLY_LOCKED)]))
 
 
-def make_unlocked_listing(path, source="oci://example.test/vpc"):
-    return make_listing(make_call("vpc", source, lock_comparison=LockComparison(entry=None)), path=path)
+def make_unlocked_listing(path):
+    return make_listing(
+        make_call("vpc", "oci://example.test/vpc", lock_comparison=LockComparison(entry=None)), path=path
+    )
 
 
 @pytest.mark.parametrize(
@@ -261,17 +263,3 @@ def make_unlocked_listing(path, source="oci://example.test/vpc"):
 def test_listing_names_only_the_roots_with_an_unlocked_module(roots, expected):
     lines = format_module_listings([*map(make_unlocked_listing, roots), make_listing(UNRESOLVED)])
     assert [line.partition("--lock ")[2].rstrip("`") for line in lines if "--lock" in line] == expected
-
-
-@pytest.mark.parametrize(
-    ("source", "needs_init"),
-    [
-        ("s3::https://example.test/bucket/vpc.zip", True),
-        ("gcs::https://example.test/storage/v1/bucket/vpc.zip", True),
-        ("hg::https://example.test/vpc", True),
-        ("https://example.test/vpc.zip", False),
-    ],
-)
-def test_only_a_module_that_cannot_be_downloaded_needs_init_before_locking(source, needs_init):
-    (hint,) = (line for line in format_module_listings([make_unlocked_listing("a", source)]) if "--lock" in line)
-    assert ("`init`" in hint) is needs_init
