@@ -35,8 +35,8 @@ def complete_module_findings(
         if not options.spares_other_roots:
             return [complete_commands(hint, same_problem, options)]
 
-        # Roots that lack the same sources add no module to the lock, and one of them may have the installed copy
-        # that an S3 module is locked from. But they are no reason to use `-r`, or to split a shared call's command.
+        # An S3 module is locked from an installed copy, which may be in another root. So also name the roots
+        # that have exactly the same sources to lock, unless that needs `-r`. A shared call keeps its own roots.
         selected = same_call
         if len(same_call) == 1 and not needs_search(hint, same_sources, options):
             selected = same_sources

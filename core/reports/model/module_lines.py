@@ -56,8 +56,9 @@ def format_module_listings(listings: Sequence[ModuleListing]) -> Iterator[str]:
 
 
 def suggest_locking_together(root_count: int, problem: str = "this problem") -> str:
-    condition = f"if you have reviewed the modules of the {root_count} roots with {problem}"
-    return f"{condition}, lock them together with " + quote_command("modules", "--lock")
+    condition = "After you have reviewed each module and done any other steps in its hint"
+    command = quote_command("modules", "--lock")
+    return f"{root_count} roots have {problem}. {condition}, lock them together with " + command
 
 
 def _has_unlocked_module(listing: ModuleListing) -> bool:
