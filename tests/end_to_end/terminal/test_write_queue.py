@@ -362,9 +362,11 @@ def test_key_in_the_same_burst_as_the_confirmation_does_not_lose_the_write(proje
     async def scenario(d):
         await preview(d, writer)
         d.hit("y", "q")
-        await d.until(lambda: disk.list_changed(before) == writer.files)
+        # Do not read the directory yet, because its temporary files are still being renamed.
+        await d.until(lambda: len(d.app.written) == len(writer.files))
 
     run(scenario)
+    assert disk.list_changed(before) == writer.files
 
 
 def test_header_is_not_ready_while_an_undo_restores_bad_hashes(project, disk):
