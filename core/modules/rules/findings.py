@@ -13,13 +13,9 @@ from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKin
 from lockwarden.core.modules.model.module_lock import LockComparison
 from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.modules.model.sources import Getter
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, get_severity_exit_code, select_exit_code
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
-from lockwarden.core.values.hints import quote_command
 
-_LOCKED_FROM_INSTALLED_COPY: Final = frozenset({Getter.S3.value, Getter.GCS.value, Getter.HG.value})
-"""Lockwarden cannot download these kinds of source."""
 _SECRET_HINT: Final = (
     "rotate the secret, and move it from `source` to a Git credential helper, .netrc or the CLI configuration"
 )
@@ -28,15 +24,16 @@ _INSTALL_FIRST_HINT: Final = (
     "check that the module's `source` is reachable, or install the module first with `terraform get` or `tofu get`"
 )
 _REINSTALL_HINT: Final = "run `terraform init` or `tofu init` to reinstall the module"
+# `modules --lock` names no root. It must see the reviewed copy of a module, which can be installed in any root.
 _MOVED_HINT: Final = Hint(
     "find out why the module changed upstream. To accept the change, remove the module's entry from "
-    ".lockwarden/modules.hcl and run " + quote_command("modules", "--lock"),
+    ".lockwarden/modules.hcl and run `lockwarden modules --lock`",
     Action.ACCEPT_MOVED_MODULE,
 )
 _UPGRADE_HINT: Final = Hint(
     "review the release with `lockwarden modules --diff`. To accept it, remove the module's entry from "
     ".lockwarden/modules.hcl, run `terraform get -update` (or `tofu get -update`), then run "
-    + quote_command("modules", "--lock"),
+    "`lockwarden modules --lock`",
     Action.ACCEPT_MOVED_MODULE,
 )
 _RELOCKED_HINT: Final = Hint(
@@ -152,7 +149,7 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
                 code=ProblemCode.MODULE_NOT_LOCKED,
                 severity=Severity.ERROR,
                 message="this module source is not in the module lock (.lockwarden/modules.hcl)",
-                hint=_advise_on_unlocked_module(listed),
+                hint=Hint("review the module, then run `lockwarden modules --lock`", Action.LOCK_MODULE),
             )
         return
     relocked = change is not None and change.kind is LockChangeKind.RELOCKED and not change.is_trusted
@@ -190,19 +187,11 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
         )
 
 
-def _advise_on_unlocked_module(listed: ListedCall) -> str:
-    steps = "review the module"
-    if listed.classification.kind in _LOCKED_FROM_INSTALLED_COPY:
-        steps = "run `init` in this root if the module is not installed there. Review the module"
-    return Hint(f"{steps}, then run " + quote_command("modules", "--lock"), Action.LOCK_MODULE)
-
-
 def _advise_on_uncompared_files(listed: ListedCall) -> str:
     if listed.new_entry is not None and listed.new_entry.files:
         return "merge this change, which adds the file hashes. Until then, the base's module lock applies"
     return Hint(
-        "remove the module's entry from .lockwarden/modules.hcl, run `init`, then run "
-        + quote_command("modules", "--lock"),
+        "remove the module's entry from .lockwarden/modules.hcl, run `init`, then run `lockwarden modules --lock`",
         Action.INSTALL_AND_LOCK_MODULE,
     )
 
@@ -273,8 +262,7 @@ def _check_added_entry(revision: str, current_revision: str, files: LockedFilesS
             message=f"the new module lock entry does not match the upstream module: {detail}",
             hint=Hint(
                 "remove the entry from .lockwarden/modules.hcl and reinstall the module. Then run "
-                + quote_command("modules", "--lock")
-                + " and review the diff",
+                "`lockwarden modules --lock` and review the diff",
                 Action.REINSTALL_MODULE,
             ),
         )
@@ -298,9 +286,8 @@ def _check_added_entry(revision: str, current_revision: str, files: LockedFilesS
             severity=Severity.WARNING,
             message=f"the new module lock entry was not verified: {detail}",
             hint=Hint(
-                "remove the entry from .lockwarden/modules.hcl, then run "
-                + quote_command("modules", "--lock")
-                + " on a machine that can reach the module source",
+                "remove the entry from .lockwarden/modules.hcl, then run `lockwarden modules --lock` on a "
+                "machine that can reach the module source",
                 Action.LOCK_MODULE_REVISION,
             ),
         )

@@ -33,8 +33,6 @@ class LocatedModuleFinding(Struct, frozen=True, kw_only=True):
     """The module call's name, if there is a call."""
     source: str = ""
     """The redacted source address."""
-    root: str = ""
-    """The root's directory. Empty for a finding in the module lock."""
 
     @property
     def release(self) -> str:
@@ -77,12 +75,12 @@ def _iter_listing_findings(listing: ModuleListing) -> Iterator[LocatedModuleFind
             message=problem.message,
             line=problem.line or None,
         )
-        yield LocatedModuleFinding(path=problem.path, finding=finding, root=listing.path)
+        yield LocatedModuleFinding(path=problem.path, finding=finding)
     for listed in listing.calls:
-        yield from iter_call_findings(listed, listing.path)
+        yield from iter_call_findings(listed)
 
 
-def iter_call_findings(listed: ListedCall, root: str) -> Iterator[LocatedModuleFinding]:
+def iter_call_findings(listed: ListedCall) -> Iterator[LocatedModuleFinding]:
     call = listed.call
     source = redact_committed_source(call.source) if call.source else ""
     # Rebuilt from the redacted address, because the line in the file may contain credentials.
@@ -90,9 +88,7 @@ def iter_call_findings(listed: ListedCall, root: str) -> Iterator[LocatedModuleF
     source_line = f'  {attribute} "{source}"' if source and not call.is_indirect else ""
     for module_finding in collect_call_findings(listed):
         finding = _convert_finding(module_finding, call.line, f"source {source}" if source else "", source_line)
-        yield LocatedModuleFinding(
-            path=call.path, finding=finding, name=format_call_name(listed), source=source, root=root
-        )
+        yield LocatedModuleFinding(path=call.path, finding=finding, name=format_call_name(listed), source=source)
 
 
 def iter_module_lock_findings(lock: LockReview) -> Iterator[LocatedModuleFinding]:

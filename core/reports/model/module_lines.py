@@ -2,10 +2,8 @@
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 from typing import Final
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.modules.model.comparison import CopyState
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
@@ -13,10 +11,8 @@ from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved
 from lockwarden.core.modules.rules.findings import collect_module_findings
 from lockwarden.core.reports.model.limits import truncate_text
-from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
-from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.hints import quote_command
 from lockwarden.core.values.source_redaction import redact_committed_source
 
 _MAX_LENGTH: Final = 200
@@ -40,30 +36,13 @@ def format_module_listings(listings: Sequence[ModuleListing]) -> Iterator[str]:
             yield ""
         yield f"{listing.path}: {_format_counts(listing)}"
         for call in listing.calls:
-            yield from _format_call(call, listing.path)
+            yield from _format_call(call)
         if listing.not_installed:
             init, count = f"{listing.client.command} init", listing.not_installed
             yield (
                 f"  {format_count(count, 'module is', 'modules are')} not installed. Run `{init}` to list nested "
                 "module calls too."
             )
-
-    lock_files = [str(Path(listing.path, LOCK_FILE_NAME)) for listing in listings if _has_unlocked_module(listing)]
-    if len(lock_files) > 1:
-        hint = suggest_locking_together(len(lock_files), "an unlocked module")
-        yield ""
-        yield f"→ {complete_commands(hint, lock_files, RepeatedOptions(spares_other_roots=True))}"
-
-
-def suggest_locking_together(root_count: int, problem: str = "this problem") -> str:
-    condition = "After you have reviewed each module and done any other steps in its hint"
-    command = quote_command("modules", "--lock")
-    return f"{root_count} roots have {problem}. {condition}, lock them together with " + command
-
-
-def _has_unlocked_module(listing: ModuleListing) -> bool:
-    codes = (finding.code for call in listing.calls for finding in collect_module_findings(call))
-    return ProblemCode.MODULE_NOT_LOCKED in codes
 
 
 def explain_module_calls(listings: Sequence[ModuleListing], key: str) -> Iterator[str]:
@@ -73,7 +52,7 @@ def explain_module_calls(listings: Sequence[ModuleListing], key: str) -> Iterato
         if calls:
             yield f"{listing.path}: {listing.client.command}"
         for call in calls:
-            yield from _format_call(call, listing.path)
+            yield from _format_call(call)
 
 
 def _format_counts(listing: ModuleListing) -> str:
@@ -82,7 +61,7 @@ def _format_counts(listing: ModuleListing) -> str:
     return "; ".join([total, *(f"{counts[pinning]} {pinning.label}" for pinning in Pinning if counts[pinning])])
 
 
-def _format_call(listed: ListedCall, root: str) -> Iterator[str]:
+def _format_call(listed: ListedCall) -> Iterator[str]:
     call, classified = listed.call, listed.classification
     kind = f", {classified.kind}" if classified.kind and classified.kind != classified.pinning else ""
     location = f"{call.path}:{call.line}"
@@ -106,8 +85,7 @@ def _format_call(listed: ListedCall, root: str) -> Iterator[str]:
     for finding in collect_module_findings(listed):
         glyph = SIGNS[finding.severity]
         yield f"      {glyph} {finding.message}"
-        hint = complete_commands(finding.hint, [str(Path(root, LOCK_FILE_NAME))])
-        yield f"        → {hint}"
+        yield f"        → {finding.hint}"
 
 
 def _format_resolution(resolved: Resolved) -> Iterator[str]:

@@ -282,19 +282,3 @@ def test_change_that_adds_unverifiable_files_is_not_told_to_lock_again() -> None
         locked_files=LockedFilesStatus.UNSUPPORTED,
     )
     assert ["--lock" in finding.hint for finding in collect_module_findings(call)] == [False, False]
-
-
-@table(
-    ("source", "needs_init"),
-    [
-        ("s3::https://example.test/bucket/vpc.zip", True),
-        ("gcs::https://example.test/storage/v1/bucket/vpc.zip", True),
-        ("hg::https://example.test/vpc", True),
-        ("https://example.test/vpc.zip", False),
-    ],
-)
-def test_only_a_module_that_cannot_be_downloaded_needs_init_before_locking(source, needs_init):
-    classification = ModuleCall(name="m", path="main.tf", line=2, source=source).classify("registry.opentofu.org")
-    call = replace(PLAIN, classification=classification, lock_comparison=LockComparison(entry=None))
-    (finding,) = collect_module_findings(call)
-    assert (finding.code, "`init`" in finding.hint) == ("module-not-locked", needs_init)

@@ -249,17 +249,3 @@ def test_package_diff_is_truncated_and_redacted() -> None:
     unsized = diff_packages(PackageTree(name="x", files={"a": PackageFile(digest="a" * 64)}), tree("y"))
     assert "  removed: a\n" in join_escaped(render_module_diffs([DiffedCall(listed=MOVED, diff=unsized)]))
     assert "match the upstream package: h1:x" in join_escaped(format_module_listings([make_listing(NEWLY_LOCKED)]))
-
-
-def make_unlocked_listing(path):
-    return make_listing(
-        make_call("vpc", "oci://example.test/vpc", lock_comparison=LockComparison(entry=None)), path=path
-    )
-
-
-@pytest.mark.parametrize(
-    ("roots", "expected"), [("a", ["a"]), ("ab", ["a", "b", "a b"]), ("abcd", [*"abcd", "a b c d"])]
-)
-def test_listing_names_only_the_roots_with_an_unlocked_module(roots, expected):
-    lines = format_module_listings([*map(make_unlocked_listing, roots), make_listing(UNRESOLVED)])
-    assert [line.partition("--lock ")[2].rstrip("`") for line in lines if "--lock" in line] == expected
