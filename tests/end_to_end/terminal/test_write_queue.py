@@ -248,9 +248,14 @@ def test_keys_do_not_stop_a_stalled_write_and_undo_reverts_it(project, disk, wri
         assert "press a" not in d.prose.lower() or not d.shows(MirrorScreen)
 
         await d.press(writer.key)
-        await return_to_review(d)
-        await hit(d, "z")
-        assert (d.shows(ReviewScreen), d.message) == (True, BEING_WRITTEN)
+        if d.shows(MirrorScreen):
+            await hit(d, "z", "escape")
+            assert d.shows(MirrorScreen)
+        else:
+            await return_to_review(d)
+            await hit(d, "z")
+            assert d.shows(ReviewScreen)
+        assert d.message == BEING_WRITTEN
         assert "`lockwarden fix" not in d.prose
 
         disk.resumed.set()
@@ -567,14 +572,44 @@ def test_screen_closes_after_its_write_even_below_the_help(project, disk, name):
     run(scenario)
 
 
-def test_failed_approval_is_reported_after_the_user_has_left_its_screen(project, disk):
+def test_escape_during_a_failing_approval_keeps_the_selection(project, disk):
+    async def scenario(d):
+        await preview(d, WRITERS["approve a mirror"])
+        disk.room = 2
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "escape", "q")
+        disk.resumed.set()
+        await d.settle()
+        assert NO_SPACE in d.prose
+        assert d.screen.compared.selection
+        await d.press("escape")
+        assert d.shows(ReviewScreen)
+
+    mirrored(project)(scenario)
+
+
+def test_mirror_review_without_a_selection_closes_during_another_write(project, disk):
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        await confirm_on_stalled_disk(d, disk)
+        await hit(d, "s", "a")
+        await d.reach(MirrorScreen)
+        await hit(d, "escape")
+        assert not d.shows(MirrorScreen)
+        disk.resumed.set()
+        await d.settle()
+
+    planted(project)(scenario)
+
+
+def test_failed_approval_is_reported_above_the_help(project, disk):
     run = mirrored(project)
 
     async def scenario(d):
         await preview(d, WRITERS["approve a mirror"])
         disk.room = 0
         await confirm_on_stalled_disk(d, disk)
-        await return_to_review(d)
+        await hit(d, "question_mark")
         disk.resumed.set()
         await d.reach(ConfirmScreen)
         assert NO_SPACE in d.prose
