@@ -572,12 +572,12 @@ def test_screen_closes_after_its_write_even_below_the_help(project, disk, name):
     run(scenario)
 
 
-def test_escape_during_a_failing_approval_keeps_the_selection(project, disk):
+def test_keys_during_a_failing_approval_keep_the_selection(project, disk):
     async def scenario(d):
         await preview(d, WRITERS["approve a mirror"])
         disk.room = 2
         await confirm_on_stalled_disk(d, disk)
-        await hit(d, "escape", "q")
+        await hit(d, "space", "escape", "q")
         disk.resumed.set()
         await d.settle()
         assert NO_SPACE in d.prose
