@@ -32,6 +32,7 @@ from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.review.detail_pane import DetailPane
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
+from lockwarden.tui.screens.lifecycle import GuardedScreen
 from lockwarden.tui.state import review_state as state
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase
@@ -67,7 +68,22 @@ class Driver:
             await self._drain_queues()
             await self.pilot.pause(0)
             if not self._has_messages:
-                return
+                break
+        await self._wait_for_drawing()
+
+    async def _wait_for_drawing(self) -> None:
+        """A dialog ignores an answer from before its first frame."""
+        deadline = monotonic() + PATIENCE
+        while self._has_undrawn_dialog:
+            assert monotonic() < deadline, "the dialog was never drawn"
+            await asyncio.sleep(_POLL_INTERVAL)
+
+    @property
+    def _has_undrawn_dialog(self) -> bool:
+        if not self.app.is_running or self.app.return_code is not None:
+            return False
+        takes_answers = isinstance(self.screen, GuardedScreen) and bool(self.screen.ANSWERS)
+        return takes_answers and self.screen is not self.app.answer_guard.drawn_screen
 
     async def _drain_queues(self) -> None:
         """Yield to the event loop until the message queues are empty, at most `_TURNS` times."""

@@ -49,8 +49,10 @@ def render_on_demand() -> Iterator[None]:
     def render_update(compositor: Compositor, *args: Any, **options: Any) -> RenderableType | None:
         if _RENDERING.enabled:
             return update(compositor, *args, **options)
+        if not compositor._dirty_regions:
+            return None
         compositor._dirty_regions.clear()
-        return None
+        return ""  # An empty frame still tells the app that the screen was drawn.
 
     def export_screenshot(app: App[object], *, title: str | None = None, simplify: bool = False) -> str:
         with set_rendering(enabled=True):

@@ -86,6 +86,7 @@ def _iter_key_changes(file: FixedFile) -> Iterator[KeyChange]:
 class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
     """Returns None if the user goes back."""
 
+    ANSWERS = frozenset({"pin"})
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("t", "pin", "Pin key and continue", id="keys.trust", tooltip="Pin the key, and resume the fix"),
         Binding("u", "other_version", "Other version", id="review.versions", tooltip="Lock another version instead"),

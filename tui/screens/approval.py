@@ -54,6 +54,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
 
     CSS_PATH = "approval.tcss"
     AUTO_FOCUS = "#reason"
+    IS_FORM = True
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("approval", show=False),
         Binding("escape", "cancel", "Back", id="approval.back", tooltip="Cancel the approval"),

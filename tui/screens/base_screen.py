@@ -11,6 +11,7 @@ from lockwarden.tui.render.hints import expand_keys, render_hint_text, use_keys_
 from lockwarden.tui.screens.lifecycle import GuardedScreen
 from lockwarden.tui.screens.review_app import ReviewApp, get_review_app
 from lockwarden.tui.state.write_status import WriteStatus, describe_write
+from lockwarden.tui.widgets.activity_line import ActivityLine
 from lockwarden.tui.widgets.notice import Notice
 
 
@@ -40,6 +41,7 @@ class BaseScreen(GuardedScreen[None]):
 
     def on_mount(self) -> None:
         self.follow("write_status", self._show_write_status, init=self.lockwarden.write_status is not None)
+        self.follow("has_waiting_dialog", self._show_waiting_dialog, init=False)
 
     def _show_write_status(self, previous: WriteStatus | None, status: WriteStatus | None) -> None:
         # An older message would cover the progress. The reason for a key that has just been refused must stay.
@@ -51,6 +53,15 @@ class BaseScreen(GuardedScreen[None]):
             line.show_progress(describe_write(status))
         if previous is None or status is None or previous.is_reloading != status.is_reloading:
             self.refresh_bindings()
+
+    def _show_waiting_dialog(self, _: bool, is_waiting: bool) -> None:
+        for line in self.query_children(ActivityLine):
+            line.show_waiting_dialog(is_waiting=is_waiting)
+
+    async def wait_for_typing(self) -> None:
+        """Wait while the user is in one of this screen's text fields. Check afterwards that a dialog still applies."""
+        if self.is_on_top:
+            await self.lockwarden.dialogs.wait_for_typing()
 
     def close_when_on_top(self, on_closed: Callable[[], object] | None = None) -> None:
         """Close the screen once its write has ended. By then, the user may have opened the help above it."""

@@ -35,6 +35,7 @@ class ChoiceScreen(GuardedDialog[str]):
 
     CSS_PATH = "choice.tcss"
     AUTO_FOCUS = "#stay"
+    ANSWERS = frozenset({"press"})
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("choice", show=False),
         Binding("escape", "stay", "Cancel", id="choice.stay", tooltip="Close this dialog"),
@@ -69,9 +70,15 @@ class ChoiceScreen(GuardedDialog[str]):
             *head, Content(""), *wrap_hanging(Content(""), render_plain(render_hint_text(self._text)), width)
         )
 
+    def is_answer(self, key: str) -> bool:
+        return self._is_shortcut(key) or super().is_answer(key)
+
+    def _is_shortcut(self, key: str) -> bool:
+        return any(key == alternative.key for alternative in self._alternatives)
+
     def on_key(self, event: events.Key) -> None:
         """Select an alternative by its shortcut key."""
-        if any(event.key == alternative.key for alternative in self._alternatives):
+        if self._is_shortcut(event.key):
             event.stop()
             self.dismiss(event.key)
 

@@ -35,6 +35,7 @@ class ConfirmScreen(GuardedDialog[bool]):
 
     CSS_PATH = "confirm.tcss"
     AUTO_FOCUS = "#safe"
+    ANSWERS = frozenset({"confirm", "press"})
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("confirm", show=False),
         Binding("escape", "answer(False)", "Back", id="confirm.back", tooltip="Close this dialog"),

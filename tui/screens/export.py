@@ -28,6 +28,8 @@ class ExportScreen(GuardedDialog[str]):
 
     CSS_PATH = "export.tcss"
     AUTO_FOCUS = "#file"
+    ANSWERS = frozenset({"submit", "press"})
+    IS_FORM = True
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("export", show=False),
         Binding("escape", "cancel", "Back", id="export.back", tooltip="Cancel the export"),

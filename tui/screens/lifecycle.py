@@ -6,7 +6,7 @@ screen is mounted.
 """
 
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any, ClassVar, TypeVar
 
 from textual import events
 from textual._compositor import CompositorMap
@@ -21,6 +21,11 @@ _Result = TypeVar("_Result")
 
 
 class GuardedScreen(HintKeysScreen[_Result]):
+    ANSWERS: ClassVar[frozenset[str]] = frozenset()
+    """The actions that are ignored until the screen is drawn. "press" is enter on a button."""
+    IS_FORM: ClassVar[bool] = False
+    """Whether the dialogs of workers wait until this screen is closed."""
+
     _last_layout: "CompositorMap | None" = None
 
     def _refresh_layout(self, size: Size | None = None, scroll: bool = False) -> None:
@@ -44,6 +49,10 @@ class GuardedScreen(HintKeysScreen[_Result]):
     @property
     def is_on_top(self) -> bool:
         return self.is_on_stack and self.app.screen is self
+
+    def is_answer(self, key: str) -> bool:
+        active = self.active_bindings.get(key)
+        return active is not None and active.binding.action in self.ANSWERS
 
     async def _on_message(self, message: Message) -> None:
         """Drop messages whose handlers would query the widgets of a closed screen."""

@@ -149,6 +149,7 @@ class ReviewPalette(CommandPalette, GuardedScreen[None]):
     Textual's palette runs the highlighted command immediately, which may be a result of the previous query.
     """
 
+    IS_FORM = True
     BINDINGS: ClassVar[list[BindingType]] = [Binding("f1", "help", "Help", show=False, id="palette.help")]
 
     def __init__(self, subject: str = "commands", providers: Iterable[type[Provider]] | None = None) -> None:

@@ -30,6 +30,7 @@ class PatternsScreen(GuardedDialog[tuple[ProviderPattern, ...]]):
 
     CSS_PATH = "patterns.tcss"
     AUTO_FOCUS = "#patterns"
+    ANSWERS = frozenset({"preview", "screen.preview", "press"})
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("patterns", show=False),
         Binding("escape", "answer(False)", "Back", id="patterns.back", tooltip="Go back without changing the policy"),

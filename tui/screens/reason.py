@@ -19,6 +19,7 @@ class ReasonScreen(GuardedDialog[str]):
 
     CSS_PATH = "approval.tcss"
     AUTO_FOCUS = "#reason"
+    IS_FORM = True
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("reason", show=False),
         Binding("escape", "cancel", "Back", id="reason.back", tooltip="Go back without changing the policy"),

@@ -45,6 +45,7 @@ class VersionPickerScreen(GuardedDialog[Upgrade]):
 
     CSS_PATH = "base_picker.tcss"
     AUTO_FOCUS = "#revisions"
+    ANSWERS = frozenset({"preview", "press", "select"})
     BINDINGS: ClassVar[list[BindingType]] = [
         bind_help("versions", show=False),
         Binding("escape", "cancel", "Back", id="versions.back", tooltip="Keep the locked version"),

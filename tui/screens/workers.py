@@ -1,11 +1,12 @@
 """Start and await the controllers' background workers."""
 
+import asyncio
 import contextlib
 from collections.abc import Callable, Coroutine
 from typing import Any
 
 from textual.app import App
-from textual.worker import Worker, WorkerCancelled, WorkerFailed
+from textual.worker import Worker, WorkerCancelled, WorkerFailed, active_worker
 
 from lockwarden.core.values.errors import LockwardenError
 
@@ -16,6 +17,12 @@ def run_in_worker(
     """Start a worker whose failure is reported to the app. An `exclusive` worker cancels the others in its group."""
     # The default description is the task's `repr`, which can contain every review.
     return host.run_worker(task, description=group, group=group, exclusive=exclusive, exit_on_error=False)
+
+
+def is_in_worker() -> bool:
+    """A screen that a worker has opened inherits `active_worker`, so the tasks must be compared too."""
+    worker = active_worker.get(None)
+    return worker is not None and worker._task is asyncio.current_task()
 
 
 async def wait_for_worker(worker: Worker[None] | None) -> None:

@@ -1,4 +1,4 @@
-"""The activity line, shown once an audit has been running for a second."""
+"""The activity line, shown once an audit has been running for a second, or while a dialog waits."""
 
 from collections.abc import Callable
 from typing import Final
@@ -20,6 +20,7 @@ from lockwarden.tui.render.text import measure_width, render_plain, shorten
 _POLL_SECONDS: Final = 0.5
 """Frequent enough to show a stalled server within a second."""
 _GAP = 2
+DIALOG_WAITS: Final = "A dialog is waiting. It opens when you leave this field or form."
 
 
 class ActivityLine(Static):
@@ -29,6 +30,7 @@ class ActivityLine(Static):
         """`get_progress` returns the audit's progress, or None if no audit is running."""
         super().__init__(id="pulse", markup=False)
         self._get_progress = get_progress
+        self._has_waiting_dialog = False
 
     def on_mount(self) -> None:
         self.set_interval(_POLL_SECONDS, self._poll_if_active)
@@ -38,9 +40,16 @@ class ActivityLine(Static):
         if self.app.screen is self.screen:
             self.poll()
 
+    def show_waiting_dialog(self, *, is_waiting: bool) -> None:
+        self._has_waiting_dialog = is_waiting
+        self.poll()
+
     def poll(self) -> None:
-        snapshot = self._get_progress()
-        content = Content("") if snapshot is None else render_activity(snapshot, self.app.size.width - 2)
+        content = Content("")
+        if self._has_waiting_dialog:
+            content = render_plain(DIALOG_WAITS, STYLES[ColorRole.WARNING])
+        elif (snapshot := self._get_progress()) is not None:
+            content = render_activity(snapshot, self.app.size.width - 2)
         current = self.content
         if not (isinstance(current, Content) and content.is_same(current)):
             self.update(content, layout=False)  # always one line

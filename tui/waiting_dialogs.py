@@ -1,0 +1,73 @@
+"""Hold back a worker's dialog while the user types, because the next letter or enter would answer it."""
+
+import asyncio
+from collections.abc import Callable
+from typing import Any
+
+from textual.app import App
+from textual.screen import Screen
+from textual.widgets import Input
+
+from lockwarden.tui.screens.lifecycle import GuardedScreen
+from lockwarden.tui.screens.review_app import ReviewApp
+from lockwarden.tui.screens.workers import run_in_worker
+
+
+class WaitingDialogs:
+    def __init__(self, host: App[int], app: ReviewApp) -> None:
+        self._host, self._app = host, app
+        self._count = 0
+        self._focus_changed = asyncio.Event()
+        self._last_key_was_quit = False
+
+    def note_focus_change(self) -> None:
+        self._focus_changed.set()
+
+    def note_input(self) -> None:
+        self._last_key_was_quit = False
+
+    def note_quit(self) -> None:
+        """The user has stopped typing, and must see at once whatever keeps the TUI open."""
+        self._last_key_was_quit = True
+
+    @property
+    def is_user_typing(self) -> bool:
+        if self._last_key_was_quit or not self._host.screen_stack:
+            return False
+        return self._takes_text(self._host.screen)
+
+    def _takes_text(self, screen: Screen[Any]) -> bool:
+        if screen not in self._host.screen_stack:
+            return False
+        # A form counts as a whole, because tab and enter also pass through its buttons.
+        is_form = isinstance(screen, GuardedScreen) and screen.IS_FORM
+        return is_form or isinstance(screen.focused, Input)
+
+    def open_later(self, open_dialog: Callable[[], object]) -> None:
+        """The caller goes on meanwhile. A write that waited for its error would block the queue and quitting."""
+
+        async def wait_and_open() -> None:
+            await self.wait_for_typing()
+            open_dialog()
+
+        run_in_worker(self._host, wait_and_open, group="dialog", exclusive=False)
+
+    async def wait_for_typing(self) -> None:
+        """Return once a dialog may open."""
+        while self.is_user_typing:
+            await self._wait_until_left(self._host.screen)
+        # Closing the app also closes its forms.
+        if not self._host.is_running:
+            raise asyncio.CancelledError
+
+    async def _wait_until_left(self, screen: Screen[Any]) -> None:
+        """The help or the question about quitting only covers the field. The user's next key is meant for those."""
+        self._count += 1
+        self._app.has_waiting_dialog = True
+        try:
+            while self._takes_text(screen):
+                self._focus_changed.clear()
+                await self._focus_changed.wait()
+        finally:
+            self._count -= 1
+            self._app.has_waiting_dialog = self._count > 0
