@@ -2,6 +2,7 @@
 
 PATH is a lock file, or a directory of roots.
 Each line of LOG has a key's name and the seconds from reading the key to the end of the next repaint.
+A line that starts with `freeze` has the seconds for which the event loop was blocked, after the files were loaded.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from msgspec.structs import replace
 from textual import events
 
 from benchmarks.roots import LOCK_FILE
+from benchmarks.terminal import FREEZE
 from lockwarden.cli.interactive.review_setup import ReviewRun
 from lockwarden.cli.shared.process_tuning import tune_gc
 from lockwarden.core.audit.runtime import Runtime
@@ -49,6 +51,7 @@ ROOTS: Final = 1000
 _HEADER: Final = "# Generated for benchmarks.\n"
 _RESULT_INTERVAL: Final = 0.03
 """Seconds from one result to the next."""
+_HEARTBEAT_SECONDS: Final = 0.005
 _PLATFORMS: Final = PlatformChoice(requested=frozenset({Platform("linux", "amd64")}), explain=True)
 _ORIGIN: Final = SourceRef(id="direct", kind=SourceKind.DIRECT, location="origin registries")
 _SUMS: Final = Document(name="SHA256SUMS", url="https://registry.example.test/SHA256SUMS", sha256="5" * 64)
@@ -76,7 +79,7 @@ def write_repository(top: Path, *, is_upgraded: bool) -> None:
 
 
 class MeasuredApp(LockwardenApp):
-    """Logs the latency of each key press."""
+    """Logs the latency of each key press, and the longest freeze."""
 
     CSS_PATH = [  # noqa: RUF012
         Path(sys.modules[LockwardenApp.__module__].__file__ or "").with_name("app.tcss"),
@@ -89,6 +92,22 @@ class MeasuredApp(LockwardenApp):
         self._last_key_time = 0.0
         self._pressed: list[tuple[str, float]] = []
         """The keys that await a repaint, with the time at which each was read."""
+
+    def on_mount(self) -> None:
+        self.run_worker(self._measure_freezes)
+
+    async def _measure_freezes(self) -> None:
+        """A key hits a freeze only by chance, but every freeze delays this task."""
+        longest = 0.0
+        while True:
+            is_loaded = self.audits.started_at is not None
+            started = time.monotonic()
+            await asyncio.sleep(_HEARTBEAT_SECONDS)
+            delay = time.monotonic() - started - _HEARTBEAT_SECONDS
+            if is_loaded and delay > longest:
+                longest = delay
+                self._keys.write(f"{FREEZE} {delay:.6f}\n")
+                self._keys.flush()
 
     async def on_event(self, event: events.Event) -> None:
         """Handle the event, and start measuring if it is a key press."""

@@ -25,6 +25,16 @@ class KeyScript(NamedTuple):
     """Every key must cause a repaint, which ends its measurement."""
 
 
+class Latencies(NamedTuple):
+    """In seconds."""
+
+    keys: list[float]
+    """The keys within a view."""
+    view_keys: list[float]
+    freezes: list[float]
+
+
+FREEZE: Final = "freeze"
 _FIRST_PROVIDER: Final = b"p0000"
 _ESCAPE: Final = b"\x1b"
 FILE_KEYS: Final = KeyScript(
@@ -36,7 +46,7 @@ REPOSITORY_KEYS: Final = KeyScript(
     keys=(b"v", b"j", b"j", b"l", b"j", b"h", b"k", b"k", b"v", b"L", b"L", b"K", _ESCAPE, b"?", _ESCAPE),
 )
 _KEY_INTERVAL: Final = 0.2
-"""Seconds between keys. A key within 0.1 seconds of Escape would be read as an escape sequence."""
+"""Seconds between keys. A key right after Escape would be read as an Alt key."""
 _VIEW_KEYS: Final = frozenset({"slash", "escape", "K", "L", "v", "question_mark"})
 """Keys that open or close a view, which requires a full layout."""
 _ROUNDS: Final = 4
@@ -56,10 +66,8 @@ def measure_time_to_text(command: Sequence[str], text: bytes, *, directory: Path
         return time.perf_counter() - start
 
 
-def measure_key_presses(
-    python: Path, file: Path, script: KeyScript, *, environ: Mapping[str, str]
-) -> tuple[list[float], list[float]]:
-    """Return the latencies in seconds during an audit, for keys within a view and for keys that switch views."""
+def measure_key_presses(python: Path, file: Path, script: KeyScript, *, environ: Mapping[str, str]) -> Latencies:
+    """Return the latencies during an audit."""
     keys = file.parent / "keys.txt"
     command = [str(python), "-m", "benchmarks.large_review", str(file), str(keys)]
     root = Path(__file__).resolve().parent.parent
@@ -67,17 +75,33 @@ def measure_key_presses(
         wait_for(terminal, script.ready)
         for key in [*script.keys] * _ROUNDS:
             _press(terminal, key, log=keys)
-    timings = [line.split() for line in keys.read_text(encoding="ascii").splitlines()]
-    moving = [float(seconds) for key, seconds in timings if key not in _VIEW_KEYS]
-    return moving, [float(seconds) for key, seconds in timings if key in _VIEW_KEYS]
+    return _read_log(keys)
+
+
+def _read_log(log: Path) -> Latencies:
+    latencies = Latencies([], [], [])
+    for line in log.read_text(encoding="ascii").splitlines():
+        name, seconds = line.split()
+        if name == FREEZE:
+            latencies.freezes.append(float(seconds))
+        elif name in _VIEW_KEYS:
+            latencies.view_keys.append(float(seconds))
+        else:
+            latencies.keys.append(float(seconds))
+    return latencies
+
+
+def _count_keys(log: Path) -> int:
+    latencies = _read_log(log)
+    return len(latencies.keys) + len(latencies.view_keys)
 
 
 def _press(terminal: int, key: bytes, *, log: Path) -> None:
     """Wait for the key's repaint. A busy TUI could otherwise lose an Escape, and take the next keys for a filter."""
-    logged, deadline = log.stat().st_size, time.monotonic() + _TIMEOUT
+    logged, deadline = _count_keys(log), time.monotonic() + _TIMEOUT
     os.write(terminal, key)
     read_for(terminal, _KEY_INTERVAL)
-    while log.stat().st_size == logged:
+    while _count_keys(log) == logged:
         if time.monotonic() > deadline:
             raise RunError(f"the key {key!r} caused no repaint within {_TIMEOUT:.0f} s")
         read_for(terminal, _KEY_INTERVAL)

@@ -15,9 +15,11 @@ from benchmarks.terminal import FILE_KEYS, REPOSITORY_KEYS, KeyScript, measure_k
 class _Seconds(NamedTuple):
     opening: float
     key: float
-    """The 95th percentile for keys within a view."""
+    """The median for keys within a view."""
     view_key: float
-    """The 95th percentile for keys that switch views."""
+    """The median for keys that switch views."""
+    freeze: float
+    """The longest time for which the event loop was blocked after the load."""
 
 
 def measure_tui(runner: Runner) -> Iterator[Row]:
@@ -38,8 +40,8 @@ def _describe(runner: Runner, path: Path, script: KeyScript) -> str:
             [runner.program, "--offline", str(path)], directory=path.parent, environ=runner.environ
         )
         python = Path(runner.program).with_name("python")
-        keys, view_keys = measure_key_presses(python, path, script, environ=runner.environ)
-        return _Seconds(opening, _compute_p95(keys), _compute_p95(view_keys))
+        keys, view_keys, freezes = measure_key_presses(python, path, script, environ=runner.environ)
+        return _Seconds(opening, statistics.median(keys), statistics.median(view_keys), max(freezes))
 
     rounds = [runner.repeat_with_baseline(measure, number) for number in range(runner.rounds)]
 
@@ -53,8 +55,5 @@ def _describe(runner: Runner, path: Path, script: KeyScript) -> str:
     opening = format_time(lambda times: times.opening)
     key = format_time(lambda times: times.key)
     view_key = format_time(lambda times: times.view_key)
-    return f"Opens in {opening}. Keys (p95): {key}, or {view_key} to switch views."
-
-
-def _compute_p95(times: list[float]) -> float:
-    return sorted(times)[int(len(times) * 0.95)]
+    freeze = format_time(lambda times: times.freeze)
+    return f"Opens in {opening}. Median key: {key}, or {view_key} to switch views. Longest freeze: {freeze}."

@@ -15,6 +15,7 @@ from lockwarden.core.review.editing.pin_effects import KeyInUse, list_keys_in_us
 from lockwarden.core.review.editing.policy_effects import AffectedEntry, find_new_failures, list_unpinned, remove_pins
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signing_keys import KeySeen
@@ -38,7 +39,7 @@ def propose_denial(
         failures.extend(find_new_failures(governed, replace(policy, denials=(*policy.denials, *rules))))
         return add_rule(policy)
 
-    edits = edit_policies(store, reviews, edit)
+    edits = edit_policies(store, reviews, edit, [f"the ban on {subject}"])
     notes = [f"Denies {subject}", *_describe_failures(failures, reviews)]
     if _has_chosen_base(reviews):
         notes.append(_MERGE_FIRST)
@@ -76,7 +77,8 @@ def propose_pin(
         remaining_failures.extend(find_new_failures(governed, edited))
         return edited.data
 
-    edits = edit_policies(store, reviews, pin_one)
+    names = [_name_pin(key, pattern) for pattern in patterns]
+    edits = edit_policies(store, reviews, pin_one, names)
     heading = f"Pins key {format_fingerprint(key.fingerprint)}"
     effects = list(_describe_failures(failures, reviews))
     offered = [other for others in other_keys.values() for other in others]
@@ -85,7 +87,8 @@ def propose_pin(
     if not keys:
         return Proposal(edits, (heading, *effects, *notes))
 
-    all_edits = edit_policies(store, reviews, pin_all)
+    other_names = [_name_pin(other.key, address) for other in offered for address in other.providers]
+    all_edits = edit_policies(store, reviews, pin_all, [*names, *other_names])
     all_notes = (
         heading,
         "Also pins the signer that other roots still use. Press o to leave it out:",
@@ -96,6 +99,10 @@ def propose_pin(
     extended = Proposal(all_edits, all_notes, pins=fingerprints)
     offer = "If you still trust the earlier signer, press o to pin it too:"
     return Proposal(edits, (heading, *effects, offer, *keys, *notes), with_other_keys=extended)
+
+
+def _name_pin(key: KeySeen, providers: ProviderPattern | ProviderAddress) -> str:
+    return f"the pin of key {key.fingerprint} for {providers}"
 
 
 def _describe_key(other: KeyInUse) -> str:
@@ -119,7 +126,7 @@ def propose_unpinning(store: ContextStore, reviews: Sequence[Review], fingerprin
         unpinned.extend(list_unpinned(governed, policy, fingerprint))
         return without_signing_key(policy, fingerprint)
 
-    edits = edit_policies(store, reviews, edit)
+    edits = edit_policies(store, reviews, edit, [f"the unpinning of key {fingerprint}"])
     notes = [f"Unpins key {fingerprint}"]
     if unpinned:
         names = summarize_names(dict.fromkeys(unpinned), _MAX_NAMES)

@@ -6,7 +6,7 @@ import pytest
 from builders.versioned_releases import LOCK_FILE, render_configuration
 from end_to_end.support.repositories.fix_project import PLANTED_ZH, Project, render_rule, require_widget
 from end_to_end.support.repositories.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
-from end_to_end.support.tui.live_review import LiveRepository
+from end_to_end.support.tui.live_review import LiveRepository, follow_disk
 from end_to_end.support.tui.tui_state import audit_in_tui_state
 from fakes.driver import Driver
 
@@ -15,6 +15,8 @@ from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.tui.render.result_line import describe_older_problems, rate_result
 from lockwarden.tui.render.run_result import state_commit_verdict
 from lockwarden.tui.review.fix_preview import FixScreen
+from lockwarden.tui.state import sections
+from lockwarden.tui.state.overview import OverviewBuilder
 from lockwarden.tui.state.review_state import ReviewState
 from lockwarden.tui.state.sections import Section
 from lockwarden.tui.state.view import View, ViewBuilder
@@ -124,3 +126,44 @@ def test_fix_repairs_the_section_of_the_cursor_and_offers_everything(project: Pr
     repository.open(scenario)
     assert project.read_lock("network") == repaired
     assert project.read_lock("billing") == project.render("old")
+
+
+def test_skipped_providers_are_found_again_only_for_new_inputs(project: Project, monkeypatch) -> None:
+    repository = LiveRepository.create(project, "old", "new", "old gadget")
+    lock_beside_bad_gadget(project, "network", "old")
+    project.commit()
+    project.write({POLICY: render_ban("1.0.0").replace("widget", "gadget")})
+    project.commit()
+    lock_beside_bad_gadget(project, "network", "new")
+    searches, find = [], sections.find_skipped_providers
+
+    def find_and_count(lock_file, *arguments, **options):
+        searches.append(lock_file.path)
+        return find(lock_file, *arguments, **options)
+
+    monkeypatch.setattr(sections, "find_skipped_providers", find_and_count)
+
+    def list_changed(overview) -> set[str]:
+        return {address.type for root in overview.roots.values() for address in root.changed_part.providers}
+
+    async def expect(d: Driver, changed: set[str], *, is_refreshed: bool = True) -> None:
+        await d.settle()
+        await follow_disk(d)
+        assert bool(searches) == is_refreshed
+        assert list_changed(d.view.overview) == list_changed(OverviewBuilder().build(d.app.files)) == changed
+        searches.clear()
+
+    async def scenario(d: Driver) -> None:
+        await expect(d, {"widget", "gadget"})
+        d.app.audits.start()
+        await expect(d, {"widget", "gadget"}, is_refreshed=False)
+
+        d.app.loader.compare_with("HEAD~1")  # It has no ban.
+        await expect(d, {"widget"})
+        project.write({POLICY: render_ban("2.0.0")})
+        await expect(d, {"widget"})
+        lock_beside_bad_gadget(project, "network", "old")
+        project.write({"network/outputs.tf": ""})
+        await expect(d, set())
+
+    repository.open(scenario)

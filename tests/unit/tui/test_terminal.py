@@ -95,3 +95,36 @@ def test_output_is_always_valid_utf8(pieces: list[bytes]) -> None:
 def test_plain_text_is_unchanged(text: str, cut: int) -> None:
     data = text.encode()
     assert filter_input(data[:cut], data[cut:]) == data
+
+
+PAUSE = b""
+"""Stands for 50 ms without input."""
+
+
+@pytest.mark.parametrize(
+    ("chunks", "keys"),
+    [
+        ([b"\x1b", PAUSE, b"f", b"y"], ["escape", "f", "y"]),
+        ([b"j\x1b", PAUSE, PAUSE, b"\r"], ["j", "escape", "enter"]),
+        ([b"\x1b", PAUSE, b"\x1b", PAUSE, b"f"], ["escape", "escape", "f"]),
+        ([b"\x1b", PAUSE, b"\x1b[A"], ["escape", "up"]),
+        ([b"\x1b", PAUSE, b"[", b"A"], ["up"]),
+        ([b"\x1b", PAUSE, b"OP"], ["f1"]),
+        ([b"\x1b[", PAUSE, b"A"], ["up"]),
+        ([b"\x1b", b"b"], ["ctrl+left"]),
+        ([b"\x1b", PAUSE, b"[200~y\x1b[201~"], []),
+    ],
+)
+def test_escape_before_a_pause_is_a_key_unless_a_sequence_follows(chunks, keys):
+    assert [event.key for event in parse_chunks(chunks) if isinstance(event, Key)] == keys
+
+
+def test_pause_after_an_escape_in_a_paste_adds_nothing():
+    (paste,) = parse_chunks([b"\x1b[200~a\x1b", PAUSE, b"y\x1b[201~"])
+    assert paste.text == "ay"
+
+
+def parse_chunks(chunks):
+    input_filter = InputFilter()
+    filtered = b"".join(input_filter.feed(chunk, final=chunk == PAUSE) for chunk in chunks)
+    return list(XTermParser().feed(filtered.decode()))

@@ -1,0 +1,65 @@
+"""After a partly failed approval, the review offers the step that writes the other lock files."""
+
+import pytest
+from end_to_end.support.repositories.fix_project import MIRROR_URL
+from end_to_end.support.tui.hint_following import approve, confirm, follow, open_repository, read_approved
+from end_to_end.support.tui.writers import APPROVALS, ROOTS, return_to_review
+
+STEP = "lock the approved build"
+SOURCES = ("direct", MIRROR_URL)
+
+
+@pytest.mark.parametrize("room", [1, 2], ids=["no lock file", "one lock file"])
+@pytest.mark.parametrize(
+    ("copy", "flags"),
+    [
+        ("linux replaced", {}),
+        ("darwin replaced", {}),
+        ("all replaced", {}),
+        ("all replaced", {"platform": ("linux_amd64", "darwin_arm64")}),
+        ("all replaced", {"source": (MIRROR_URL,), "with_origin": True}),
+    ],
+)
+def test_second_approval_writes_every_remaining_root_and_platform(project, disk, copy, flags, room):
+    repository = open_repository(project, "old", mirrored=[copy])
+    repository.add_root("storage")
+    project.commit()
+
+    async def scenario(d):
+        await d.press("C")
+        disk.room = room
+        await approve(d, "A")
+        disk.room = None
+        records = disk.read()[APPROVALS]
+        await return_to_review(d)
+
+        await follow(d, STEP)
+        await d.settle()
+        await d.press("a")
+        await confirm(d)
+        assert disk.read()[APPROVALS] == records
+        assert STEP not in d.detail
+        assert not list(d.app.write_queue.describe_unfinished())
+
+    repository.open(scenario, **{"source": SOURCES, **flags})
+    approved = [hash_ for hash_ in read_approved(project) if hash_.startswith("h1:")]
+    assert approved
+    for root in (*ROOTS, "storage"):
+        assert [hash_ for hash_ in approved if hash_ not in project.read_lock(root)] == []
+
+
+def test_mismatch_without_an_approval_keeps_the_key(project, disk):
+    repository = open_repository(project, "old", mirrored=["linux replaced"])
+
+    async def fail(d):
+        await d.press("C")
+        disk.room = 1
+        await approve(d)
+
+    async def look(d):
+        assert STEP not in d.detail
+        await follow(d, "review and approve")
+
+    repository.open(fail, source=SOURCES)
+    repository.world = project.publish("old", mirrored=["all replaced"])
+    repository.open(look, source=SOURCES)

@@ -1,0 +1,248 @@
+"""A key means what was on the screen when it was pressed."""
+
+import pytest
+from end_to_end.support.tui.hint_following import confirm
+from end_to_end.support.tui.writers import (
+    NO_SPACE,
+    WRITERS,
+    clean,
+    confirm_on_stalled_disk,
+    hit,
+    planted,
+    preview,
+    settle,
+    take_steps,
+)
+from textual.events import Key, MouseDown, MouseUp
+from textual.widgets import Input
+
+from lockwarden.tui.review.screen import ReviewScreen
+from lockwarden.tui.screens.choice import QuitScreen
+from lockwarden.tui.screens.confirm import ConfirmScreen
+from lockwarden.tui.screens.export import ExportScreen
+from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.help import HelpScreen
+from lockwarden.tui.screens.patterns import PatternsScreen
+from lockwarden.tui.screens.reason import ReasonScreen
+from lockwarden.tui.screens.version_picker import VersionPickerScreen
+from lockwarden.tui.screens.workers import is_in_worker
+from lockwarden.tui.widgets.activity_line import DIALOG_WAITS, ActivityLine
+
+
+async def drop_every_hash(d):
+    for row in d.visible_hashes:
+        if row.locked:
+            await d.select_hash(d.provider.address, row.hash)
+            await d.press("space")
+
+
+DIALOGS = {name: (writer.prepare, writer.steps, FileDiffScreen, "y") for name, writer in WRITERS.items()} | {
+    "undo": (planted, ("f", confirm, "z"), FileDiffScreen, "y"),
+    "remove protection": (clean, (drop_every_hash, "w", settle, "y"), ConfirmScreen, "y"),
+    "save a key": (clean, ("K", "e"), ConfirmScreen, "y"),
+    "export": (clean, ("E",), ExportScreen, "enter"),
+}
+
+
+class Typist:
+    """Types just before the app opens a dialog, as happens on a busy machine or a slow link."""
+
+    def __init__(self, d, monkeypatch):
+        self._d, self._monkeypatch = d, monkeypatch
+
+    def before(self, kind, act):
+        push_screen = self._d.app.push_screen
+
+        def push(screen, *args, **options):
+            if isinstance(screen, kind):
+                act()
+            return push_screen(screen, *args, **options)
+
+        self._monkeypatch.setattr(self._d.app, "push_screen", push)
+
+    def type_ahead(self, kind, *keys):
+        self.before(kind, lambda: self._d.hit(*keys))
+
+    def start_word(self, kind):
+        def start():
+            screen = self._d.screen
+            if not is_in_worker():  # The previous key opens the dialog, so the word can only be typed ahead.
+                self._d.hit(*"sentry", "enter")
+            elif isinstance(screen, ReviewScreen):
+                screen.action_filter()
+            else:  # Every screen has the palette.
+                self._d.app.action_command_palette()
+
+        self.before(kind, start)
+
+
+@pytest.mark.parametrize("accident", ["early y", "early enter", "word in progress"])
+@pytest.mark.parametrize("name", DIALOGS)
+def test_only_a_deliberate_answer_writes(project, disk, monkeypatch, name, accident):
+    prepare, steps, kind, answer = DIALOGS[name]
+
+    async def scenario(d):
+        await take_steps(d, steps[:-1])
+        before, typist = disk.read(), Typist(d, monkeypatch)
+        if accident == "word in progress":
+            typist.start_word(kind)
+        else:
+            typist.type_ahead(kind, accident.removeprefix("early "))
+        await take_steps(d, steps[-1:])
+        await d.until(lambda: d.shows(kind) or d.app.has_waiting_dialog)
+        if d.app.has_waiting_dialog:
+            await hit(d, *"sentry")
+            assert d.screen.focused.value == "sentry"
+            await hit(d, "escape")
+        await d.settle()
+        assert d.shows(kind)
+        assert disk.read() == before
+
+        if kind is ExportScreen:
+            await d.fill("report.md")
+        await d.press(answer)
+        await d.settle()
+        assert disk.read() != before
+
+    prepare(project)(scenario)
+
+
+@pytest.mark.parametrize(
+    ("steps", "kind"),
+    [(("n", "space", "q"), QuitScreen), (("K", "t"), PatternsScreen), (("u",), VersionPickerScreen)],
+)
+def test_question_that_writes_nothing_ignores_early_answers_too(project, monkeypatch, steps, kind):
+    async def scenario(d):
+        Typist(d, monkeypatch).type_ahead(kind, "y", "enter")
+        await d.press(*steps)
+        await d.settle()
+        assert d.shows(kind)
+
+    planted(project)(scenario)
+
+
+def test_key_that_a_busy_app_handles_after_the_drawing_is_still_early(project, disk):
+    async def scenario(d):
+        early = Key("y", "y")
+        await preview(d, WRITERS["fix"])
+        d.app.post_message(early)
+        await d.settle()
+        assert d.shows(FileDiffScreen)
+
+    planted(project)(scenario)
+
+
+def test_early_click_is_ignored(project):
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        x, y = d.screen.query_one("#write").region.offset
+        await d.press("escape")
+        click = [kind(None, x + 1, y, 0, 0, 1, False, False, False) for kind in (MouseDown, MouseUp)]
+        await preview(d, WRITERS["fix"])
+        for event in click:
+            d.app.post_message(event)
+        await d.settle()
+        assert not d.app.written
+        await d.click("#write")
+        await d.until(lambda: d.app.written)
+
+    planted(project)(scenario)
+
+
+def test_later_frame_does_not_make_an_answer_early(project):
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        answer = Key("y", "y")
+        await d.press("d")
+        d.app.post_message(answer)
+        await d.settle()
+        assert d.app.written
+
+    planted(project)(scenario)
+
+
+def test_early_escape_cancels_and_a_reason_can_be_typed_ahead(project, monkeypatch):
+    async def scenario(d):
+        typist = Typist(d, monkeypatch)
+        typist.type_ahead(VersionPickerScreen, "escape")
+        await d.press("u")
+        await d.settle()
+        assert d.shows(ReviewScreen)
+
+        typist.type_ahead(ReasonScreen, *"yanked", "enter")
+        await d.press("X")
+        await d.reach(FileDiffScreen)
+        assert "yanked" in d.text
+
+    clean(project)(scenario)
+
+
+async def fail_a_ban_after(d, disk, *keys):
+    await preview(d, WRITERS["deny a version"])
+    disk.room = 0
+    await confirm_on_stalled_disk(d, disk)
+    await hit(d, *keys)
+    disk.resumed.set()
+    await d.until(lambda: d.app.write_status is None)
+
+
+@pytest.mark.parametrize(
+    ("opening", "leaving"),
+    [(["slash"], "enter"), (["slash"], "escape"), (["X", "tab"], "escape"), (["s", "h"], "escape")],
+    ids=["entered filter", "cancelled filter", "button of a form", "new source"],
+)
+def test_error_waits_for_the_field_and_the_activity_line_says_so(project, disk, opening, leaving):
+    async def scenario(d):
+        await fail_a_ban_after(d, disk, *opening)
+        assert not d.shows(ConfirmScreen)
+        line = d.app.screen_stack[-1 - d.screen.is_modal].query_one(ActivityLine)
+        assert (line.display, str(line.content)) == (True, DIALOG_WAITS)
+        await hit(d, leaving)
+        await d.reach(ConfirmScreen)
+        assert NO_SPACE in d.prose
+        assert not line.display
+
+    clean(project)(scenario)
+
+
+def test_help_does_not_end_the_wait(project, disk):
+    async def scenario(d):
+        await fail_a_ban_after(d, disk, "slash")
+        await hit(d, "f1")
+        assert d.shows(HelpScreen)
+        await hit(d, "escape")
+        assert isinstance(d.screen.focused, Input)
+
+    clean(project)(scenario)
+
+
+def test_waiting_error_does_not_delay_quitting(project, disk):
+    async def scenario(d):
+        await fail_a_ban_after(d, disk, "slash")
+        d.hit("ctrl+q")
+        await d.until(lambda: d.app.return_value is not None)
+        assert NO_SPACE in "".join(d.app.write_queue.describe_unfinished())
+
+    clean(project)(scenario)
+
+
+@pytest.mark.parametrize(("keys", "is_shown"), [(["slash", "ctrl+q"], True), (["ctrl+q", "slash"], False)])
+def test_error_that_stops_the_quit_opens_unless_the_user_types_again(project, disk, keys, is_shown):
+    async def scenario(d):
+        await fail_a_ban_after(d, disk, *keys)
+        assert d.shows(ConfirmScreen) == is_shown
+
+    clean(project)(scenario)
+
+
+@pytest.mark.parametrize(("key", "kind"), [("f", FileDiffScreen), ("u", VersionPickerScreen)])
+def test_dialog_opens_after_the_filter_that_was_typed_during_its_download(project, key, kind):
+    async def scenario(d):
+        d.hit(key, "slash")
+        await d.until_shown(DIALOG_WAITS)
+        await hit(d, *"sentry", "enter")
+        await d.reach(kind)
+        assert d.state.filter.text == "sentry"
+        assert not d.app.written
+
+    planted(project)(scenario)
