@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from functools import partial
 
-from lockwarden.cli.modules.command import apply_module_lock, print_module_errors, select_listings
+from lockwarden.cli.modules.command import load_locks, print_module_errors, select_listings
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.output import print_diagnostic, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
@@ -52,7 +52,7 @@ def pin_modules(
     )
     select_module_calls(listings, addresses)  # Validate the names before any network request.
     listings = run_with_progress(partial(resolve_modules, listings, options), runtime)
-    listings = tuple(apply_module_lock(listing, create_context_loader(options, runtime)) for listing in listings)
+    listings = load_locks(listings, create_context_loader(options, runtime)).compare_with_locks()
     print_module_errors(listings)
     pinnings = pin_calls(select_module_calls(listings, addresses))
     for listed, reason in pinnings.skipped:

@@ -27,7 +27,7 @@ from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ArchiveError
 
 _MAX_DEPTH: Final = 16
-_Resolve: TypeAlias = Callable[[Sequence[ModuleListing], AuditOptions, Runtime], Awaitable[tuple[ModuleListing, ...]]]
+Resolve: TypeAlias = Callable[[Sequence[ModuleListing], AuditOptions, Runtime], Awaitable[tuple[ModuleListing, ...]]]
 
 
 class _Module(NamedTuple):
@@ -41,7 +41,7 @@ _Contents: TypeAlias = dict[_Module, ModuleListing | Unresolved]
 
 
 async def resolve_with_nested_calls(
-    resolve: _Resolve,
+    resolve: Resolve,
     listings: Sequence[ModuleListing],
     options: AuditOptions,
     runtime: Runtime,

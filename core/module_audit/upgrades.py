@@ -16,12 +16,11 @@ from msgspec.structs import replace
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.module_audit.diff import get_outdated_entry
-from lockwarden.core.module_audit.lock_store import compare_installed_files, hash_installed_files
+from lockwarden.core.module_audit.lock_store import compare_call, hash_installed_files
 from lockwarden.core.module_audit.resolve import resolve_modules
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
-from lockwarden.core.modules.model.lock_changes import LockedFilesStatus
 from lockwarden.core.modules.model.pinning import Pinning
-from lockwarden.core.modules.model.resolution import Resolved
+from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 
 _MAX_OLDER_VERSIONS: Final = 30
 
@@ -30,7 +29,7 @@ async def identify_upgrades(
     listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime
 ) -> tuple[ModuleListing, ...]:
     """Mark the upgraded calls. The listings must be resolved and compared with the module lock."""
-    versions: dict[tuple[str, ...], str] = {}
+    versions: dict[tuple[str, ...], str | None] = {}
 
     async def identify(listed: ListedCall, listing: ModuleListing) -> ListedCall:
         entry, resolution = get_outdated_entry(listed), listed.resolution
@@ -43,15 +42,16 @@ async def identify_upgrades(
         key = (listing.client.default_registry, listed.call.source, listed.call.version, entry.revision)
         if key not in versions:
             versions[key] = await _find_older_version(listed, listing, entry.revision, options, runtime)
-        listed = replace(listed, resolution=replace(resolution, upgraded_from=versions[key]))
+        older_version = versions[key]
+        listed = replace(
+            listed,
+            resolution=replace(resolution, upgraded_from=older_version or ""),
+            is_upgrade_unknown=older_version is None,
+        )
         if listed.new_entry is None:
             return listed
         installed = await asyncio.to_thread(hash_installed_files, listed)
-        return replace(
-            listed,
-            lock_comparison=await asyncio.to_thread(compare_installed_files, listed, listed.new_entry, installed),
-            locked_files=LockedFilesStatus.UNCHECKED if listed.new_entry.files else LockedFilesStatus.NONE,
-        )
+        return await asyncio.to_thread(compare_call, listed, listed.new_entry, installed)
 
     return tuple(
         [
@@ -63,8 +63,8 @@ async def identify_upgrades(
 
 async def _find_older_version(
     listed: ListedCall, listing: ModuleListing, revision: str, options: AuditOptions, runtime: Runtime
-) -> str:
-    """Return the newest older version that resolves to `revision`, or an empty string."""
+) -> str | None:
+    """Return the newest older version that resolves to `revision`, an empty string, or None after an outage."""
     resolution = listed.resolution
     for _ in range(_MAX_OLDER_VERSIONS):
         if not isinstance(resolution, Resolved) or not resolution.version:
@@ -75,4 +75,6 @@ async def _find_older_version(
         resolution = result.calls[0].resolution
         if isinstance(resolution, Resolved) and resolution.revision == revision:
             return resolution.version
+        if isinstance(resolution, Unresolved) and resolution.is_outage:
+            return None
     return ""

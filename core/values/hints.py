@@ -89,6 +89,7 @@ class Action(Enum):
     TAKE_SIDE = auto()
     UPGRADE = auto()
     RETRY_AFTER_PIN = auto()
+    COMPARE_LARGE_MODULE = auto()
 
     # Aliases for backward compatibility.
     CREATE_LOCK_FILE = FIX

@@ -93,16 +93,17 @@ class FakeModuleFiles(ModuleFilesOnDisk):
         super().__init__(AuditOptions(sources=(), platforms=AUTO, offline=True), runtime)
         self.may_read.set()
 
-    def read(self, directory: Path, *, base: str) -> RootModuleState:
+    def read(self, directory: Path, **options) -> RootModuleState:
         self.may_read.wait()
-        return super().read(directory, base=base)
+        return super().read(directory, **options)
 
     async def diff(self, listing: ModuleListing, listed: ListedCall) -> DiffedCall:
         if self.held:
             await self.gate.wait()
         return DiffedCall(listed=listed, diff=self.diff_result)
 
-    async def resolve(self, listing: ModuleListing, on_progress: ResolveProgress) -> ModuleListing:
+    async def resolve(self, root: RootModuleState, on_progress: ResolveProgress) -> ModuleListing:
+        listing = root.listing
         calls = [call for call in listing.calls if call.call.source in self.meanings]
         on_progress(0, len(calls))
         on_progress(1, len(calls))

@@ -49,6 +49,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.FREE_CACHE_SPACE: "free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`",
     Action.FREE_TEMPORARY_SPACE: "free disk space in the temporary directory (see TMPDIR), or restart with `--jobs 1`",
     Action.GO_ONLINE: "restart without `--offline`",
+    Action.COMPARE_LARGE_MODULE: "press ⟨query modules⟩ to compare the files with upstream",
     Action.COMPARE_MIRROR: "press ⟨approve package⟩ to review and approve the mirror's package",
     Action.COMPARE_REGISTRIES: "quit and run `lockwarden compare-registries` to see how the packages differ",
     Action.REVIEW_MISMATCH: "press ⟨approve package⟩ to see how the package differs",
@@ -62,7 +63,9 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.LOCK_HASHES: "press ⟨fix⟩ to add the missing hashes",
     Action.LOCK_LOST_PLATFORM: "{platform} no longer has an h1 hash; after the merge, press ⟨fix⟩ to add it",
     Action.LOCK_MODULE: "review the module, then press ⟨accept module⟩ to lock it",
-    Action.LOCK_MODULE_REVISION: "once the source is reachable, press ⟨accept module⟩ to record the module's revision",
+    Action.LOCK_MODULE_REVISION: (
+        "press ⟨query modules⟩ to verify the entry. If it has no revision, lock the module again"
+    ),
     Action.LOCK_PLATFORM: "press ⟨fix⟩ to add the hashes for {platform}",
     Action.LOCK_PLATFORMS: "press ⟨fix⟩ to add the missing hashes",
     Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",

@@ -87,17 +87,10 @@ def start_loading(directory: Path, base: str) -> ModulesState:
 
 
 def apply_loaded(state: ModulesState, loaded: RootModuleState) -> ModulesState:
-    """Store newly loaded calls, keeping the selection and the resolutions of unchanged calls."""
-    resolutions = {_get_call_identity(call): call.resolution for call in (state.listing.calls if state.listing else ())}
-    calls = tuple(replace(call, resolution=resolutions.get(_get_call_identity(call))) for call in loaded.listing.calls)
-    loaded = replace(loaded, listing=replace(loaded.listing, calls=calls))
+    """Store newly loaded calls, keeping the selection."""
     return replace(
         _restore_selection(state, loaded), placeholder=_build_empty_placeholder(loaded.listing), query_progress=None
     )
-
-
-def _get_call_identity(listed: ListedCall) -> tuple[str, str, str, str]:
-    return (listed.key, listed.call.file, listed.call.source, listed.call.version)
 
 
 def _restore_selection(state: ModulesState, loaded: RootModuleState) -> ModulesState:
@@ -133,7 +126,9 @@ def apply_resolutions(state: ModulesState, listing: ModuleListing) -> ModulesSta
     """Store query results, unless the calls are no longer loaded."""
     if state.loaded is None:
         return state
-    return replace(state, loaded=replace(state.loaded, listing=listing), query_progress=None)
+    queried = replace(state, loaded=replace(state.loaded, listing=listing), query_progress=None)
+    # Another query can find fewer nested calls.
+    return replace(queried, selected=min(state.selected, len(queried.entries) - 1))
 
 
 def select_next_finding(state: ModulesState, finding_indexes: Sequence[int], step: int) -> ModulesState:

@@ -20,6 +20,7 @@ _VERSION: Final = (
 )
 _VERSION_PATTERN: Final = re.compile(_VERSION)
 _TERM: Final = re.compile(rf"\s*(?P<operator>=|!=|>=|<=|~>|>|<|)\s*{_VERSION}\s*")
+_PLAIN_RELEASE: Final = re.compile(r"[0-9]{1,18}(?:\.[0-9]{1,18}){2}")
 MAX_VERSION_LENGTH: Final = 1_000
 _MIN_SEGMENTS: Final = 3
 
@@ -43,12 +44,33 @@ def select_newest_version(versions: Iterable[str], constraint: str) -> ModuleVer
     """Return the newest version that satisfies `constraint`, ignoring invalid versions."""
     matches = (_VERSION_PATTERN.fullmatch(version) for version in versions if len(version) <= MAX_VERSION_LENGTH)
     available = [_parse_version(match) for match in matches if match is not None]
-    terms = [_TERM.fullmatch(term) for term in constraint.split(",")] if constraint.strip() else []
-    requirements = [(match["operator"], _parse_version(match)) for match in terms if match is not None]
-    if len(requirements) != len(terms) or len(constraint) > MAX_VERSION_LENGTH:
+    requirements = _parse_constraint(constraint)
+    if requirements is None:
         return None
     candidates = [version for version in available if _satisfies(version, requirements)]
     return max(candidates, key=lambda version: version.numbers, default=None)
+
+
+def is_replaced_by_init(installed: str, constraint: str) -> bool:
+    """Return whether `init` is sure to replace this version. It keeps some pre-releases that it would not select."""
+    if not _PLAIN_RELEASE.fullmatch(installed) or _parse_constraint(constraint) is None:
+        return False
+    return select_newest_version([installed], constraint) is None
+
+
+def _parse_constraint(constraint: str) -> list[tuple[str, ModuleVersion]] | None:
+    """Return each term's operator and version, or None if the constraint is invalid."""
+    if len(constraint) > MAX_VERSION_LENGTH:
+        return None
+    if not constraint.strip():
+        return []
+    requirements = []
+    for term in constraint.split(","):
+        match = _TERM.fullmatch(term)
+        if match is None:
+            return None
+        requirements.append((match["operator"], _parse_version(match)))
+    return requirements
 
 
 def _parse_version(match: re.Match[str]) -> ModuleVersion:

@@ -165,7 +165,7 @@ def test_offline_tui_sends_no_requests(https_server: HttpsServer, lockwarden: Lo
     files = ModuleFilesOnDisk(options, Runtime(environ=lockwarden.environment, cache_dir=None, now=get_utc_now))
     counts: list[tuple[int, int]] = []
     listing = asyncio.run(
-        files.resolve(files.read(root, base="").listing, lambda completed, total: counts.append((completed, total)))
+        files.resolve(files.read(root, base=""), lambda completed, total: counts.append((completed, total)))
     )
     resolutions = [listed_call.resolution for listed_call in listing.calls]
     assert [isinstance(resolution, Unresolved) and "--offline" in resolution.reason for resolution in resolutions] == [

@@ -118,7 +118,7 @@ def test_uncomparable_tree_is_unchecked() -> None:
     assert compare_with_lock_entry(ENTRY, None) == compare_with_lock_entry(ENTRY, PLAIN)
     assert compare_with_lock_entry(ENTRY, "it is damaged").unchecked_reason == "it is damaged"
     no_files = LockedModule(source="s", revision="0" * 40, by="x", at=AT)
-    assert "not installed" in compare_with_lock_entry(no_files, PLAIN).unchecked_reason
+    assert "only a revision" in compare_with_lock_entry(no_files, PLAIN).unchecked_reason
 
 
 @pytest.mark.parametrize("line_end", ["\n", "\r\n"], ids=["lf", "crlf"])

@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
 from builders.tables import table
 
-from lockwarden.core.modules.model.registry_versions import MAX_VERSION_LENGTH, select_newest_version
+from lockwarden.core.modules.model.registry_versions import (
+    MAX_VERSION_LENGTH,
+    is_replaced_by_init,
+    select_newest_version,
+)
 
 
 @table(
@@ -45,3 +50,20 @@ from lockwarden.core.modules.model.registry_versions import MAX_VERSION_LENGTH, 
 def test_newest_matching_version_is_selected(versions: str, constraint: str, expected: str | None) -> None:
     version = select_newest_version(versions.split(), constraint)
     assert (None if version is None else str(version)) == expected
+
+
+@pytest.mark.parametrize(
+    ("installed", "constraint", "is_replaced"),
+    [
+        ("1.0.0", "1.1.0", True),
+        ("2.0.0", "~> 1.0", True),
+        ("1.0.0", "~> 1.0", False),
+        ("1.0.0", "", False),
+        ("1.0.0-rc1", ">= 1.0.0-beta", False),
+        ("", "1.1.0", False),
+        ("1.0.0", "latest", False),
+        pytest.param("1.0.0", "1.0.0" + " " * 1000, False, id="constraint past the limit"),
+    ],
+)
+def test_only_a_plain_release_outside_the_constraint_is_replaced(installed, constraint, is_replaced):
+    assert is_replaced_by_init(installed, constraint) == is_replaced

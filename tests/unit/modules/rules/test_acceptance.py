@@ -101,7 +101,8 @@ def test_blocked_acceptance_has_reason(change: dict[str, object], reason: str) -
         ({}, None, NEW, ""),
         ({}, None, "", "not installed"),
         ({}, "a link", NEW, "a link"),
-        ({}, {str(index): OLD for index in range(MAX_FILES + 1)}, NEW, "more than"),
+        ({}, {str(index): OLD for index in range(MAX_FILES + 1)}, "", "more than"),
+        ({}, {str(index): OLD for index in range(MAX_FILES + 1)}, NEW, ""),
     ],
 )
 def test_lock_blockers(

@@ -164,7 +164,8 @@ def test_trusted_lock_change_is_a_note_and_becomes_baseline() -> None:
     removed = make_change(LockChangeKind.REMOVED, LOCKED, None, trusted=True)
     call = replace(PLAIN, lock_comparison=LockComparison(entry=None), lock_change=removed)
     assert [(finding.code, finding.severity) for finding in collect_module_findings(call)] == [
-        ("module-unlocked", "note")
+        ("module-unlocked", "note"),
+        ("module-not-locked", "error"),
     ]
 
 

@@ -1,0 +1,167 @@
+"""An entry belongs to the repository: what the hook, `--lock` and the TUI read, and how a team gets out of trouble."""
+
+import subprocess
+
+import pytest
+from end_to_end.support.modules.module_checks import LOCK, edit_locked_files
+from end_to_end.support.modules.module_team import list_problems, registry_call, summarize
+from fakes.git_commands import git
+
+from lockwarden.core.module_audit import listing
+
+EXACT, RANGE, PARENT = registry_call("vpc"), registry_call("vpc", "~> 1.0"), registry_call("eks")
+
+
+@pytest.fixture
+def team(module_team):
+    return module_team
+
+
+def test_removal_ignores_broken_and_untracked_roots_and_sends_no_request(team):
+    team.start(EXACT)
+    team.write({"old/main.tf": "module {{\n", "prod/.lockwarden.hcl": "oops {\n"})
+    team.commit()
+    team.root("dev", "")
+    team.drop("vpc")
+    team.git("add", "--all")
+    team.write({"scratch/main.tf": EXACT, "prod/draft.tf": EXACT, "clone/main.tf": EXACT})
+    git(team.top / "clone", "init")
+    git(team.top / "clone", "add", ".")
+    git(team.top / "clone", "-c", "user.name=Ada", "-c", "user.email=ada@example.test", "commit", "-m", "Start")
+    assert (team.run_hook(stages=False).code, team.requested) == (0, [])
+
+
+def test_hook_ignores_the_other_calls_copies_and_errors_of_a_root_that_it_adds(team):
+    team.start(RANGE + registry_call("db"))
+    team.publish("vpc", "1.1.0")
+    team.write({"dev/broken.tf": "module {{\n"})
+    team.commit()
+    team.relock("vpc")
+    team.install("dev", "vpc", "1.0.0")
+    assert summarize(team.run_hook()) == (0, set())
+    assert {path.split("/")[3] for path in team.requested if path.startswith("/m/")} == {"vpc"}
+
+
+def test_commit_that_leaves_the_module_lock_alone_lists_only_its_root(team, monkeypatch):
+    for number in range(300):
+        team.root(f"r{number}", "")
+    team.start(EXACT, EXACT)
+    team.write({"dev/outputs.tf": ""})
+    listed, list_calls = set(), listing.list_calls
+
+    def record(root, *arguments, **options):
+        listed.add(root.name)
+        return list_calls(root, *arguments, **options)
+
+    monkeypatch.setattr(listing, "list_calls", record)
+    assert (team.run_hook().code, listed) == (0, {"dev"})
+
+
+@pytest.mark.parametrize(("arguments", "directory"), [(["prod"], "."), ([], "prod")])
+def test_lock_of_one_root_needs_the_copy_that_was_reviewed_in_another(team, arguments, directory):
+    team.start(EXACT + registry_call("db"), EXACT, is_locked=False)
+    team.root("stage", EXACT)
+    team.install("dev", "vpc")
+    team.publish("vpc", "1.0.0", "# moved")
+    assert team.lock(*arguments, directory=directory).code == 3
+    assert not (team.top / LOCK).exists()
+
+    team.install("stage", "vpc")
+    assert team.lock(*arguments, directory=directory).code == 0
+    assert team.read_lock().count('module "') == 1
+
+
+def test_tui_can_accept_a_moved_tag_beside_the_old_copy_of_another_root(team):
+    team.start(EXACT, EXACT)
+    team.install("prod", "vpc")
+    team.publish("vpc", "1.0.0", "# moved")
+    assert team.run_tui("r", "a", "y", base="") == (0, set())
+
+
+def test_ci_passes_after_lock_all_in_the_tui(team):
+    team.start(PARENT, PARENT, is_locked=False)
+    assert team.run_tui("r", "A", "y", "r") == (0, set())
+    team.commit()
+    assert summarize(team.run_ci()) == (0, set())
+
+
+def test_write_in_the_tui_does_not_hide_a_moved_child(team):
+    team.start(PARENT)
+    team.root("dev", PARENT + registry_call("db", "~> 1.0"))
+    team.publish("vpc", "1.0.0", "# moved")
+    before = team.read_lock()
+    assert team.run_tui("r", "A", "y", base="") == (1, {"module-moved"})
+    assert team.read_lock() != before
+
+
+def test_write_in_the_tui_keeps_the_result_of_an_entry_only_if_that_is_unchanged(team):
+    team.start(registry_call("db") + EXACT, is_locked=False)
+    team.lock()
+    edit_locked_files(team.top, lambda _: {"main.tf": "0" * 64})
+    assert team.run_tui("r", "a", "y") == (1, {"module-lock-unchecked", "module-lock-false"})
+
+
+def read_relock_hint(team):
+    (hint,) = {
+        item["hint"] for item in list_problems(team.run_hook()) if item["code"] == "module-relocked" and "hint" in item
+    }
+    return hint
+
+
+@pytest.mark.parametrize("down", ["/versions", "/1.0.0/"])
+def test_accepted_release_needs_no_maintainer_after_an_outage_or_a_newer_release(team, down):
+    team.start(RANGE)
+    team.publish("vpc", "1.1.0")
+    team.relock("vpc")
+    team.down = down
+    assert read_relock_hint(team).startswith("retry")
+    team.down = ""
+    team.publish("vpc", "1.2.0")
+    assert "modules --lock" in read_relock_hint(team)
+    team.relock("vpc")
+    assert team.run_hook().code == 0
+
+
+@pytest.mark.parametrize(("dev", "down"), [(RANGE, ""), (EXACT, "/versions")])
+def test_moved_tag_still_needs_a_maintainer(team, dev, down):
+    team.start(dev)
+    team.publish("vpc", "1.0.0", "# moved")
+    team.relock("vpc")
+    team.down = down
+    assert "maintainer" in read_relock_hint(team)
+
+
+def test_conflict_is_named_and_its_way_out_passes(team):
+    team.start(EXACT)
+    base = team.read_lock()
+    for branch, root, name in (("main", "prod", "db"), ("change", "dev", "vpc")):
+        team.git("checkout", branch)
+        team.publish(name, "1.1.0")
+        team.root(root, registry_call(name, "1.1.0"))
+        team.lock()
+        team.commit()
+    own_entry = team.read_lock().removeprefix(base)
+    without_conflict = team.run("resolve", "--format=json")
+    with pytest.raises(subprocess.CalledProcessError):
+        team.git("merge", "main")
+
+    check, resolve = team.run("check", "--modules"), team.run("resolve", "--format=json")
+    assert (check.code, resolve.code, resolve.out) == (2, 0, without_conflict.out)
+    assert LOCK not in without_conflict.err
+    for result in (check, resolve):
+        assert LOCK in result.err
+        assert "merge conflict" in result.err
+        assert "--lock" not in result.err
+
+    team.git("checkout", "main", "--", LOCK)
+    team.write({LOCK: team.read_lock() + own_entry})
+    assert summarize(team.run_hook()) == (0, set())
+
+
+def test_offline_hint_for_a_large_module_leads_to_a_pass(team):
+    team.publish("vpc", "1.0.0", other_files=2000)
+    team.start(EXACT)
+    team.install("dev", "vpc")
+    (problem,) = list_problems(team.run("modules", "--format=json"))
+    assert problem["code"] == "module-not-compared"
+    assert team.run(*problem["hint"].split("`")[1].split()[1:]).code == 0
