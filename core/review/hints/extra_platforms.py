@@ -12,6 +12,7 @@ from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hint, Platform
+from lockwarden.core.values.command_tokens import hide_source_token
 from lockwarden.core.values.hints import quote_command
 from lockwarden.core.values.shell_words import quote_word
 
@@ -50,14 +51,14 @@ def _choose_hint(row: HashRow, mirror: SourceRef, platform: Platform, evidence: 
     if policy.adds_origin(evidence.audit.address) or evidence.trusted_mirrors or evidence.unqueried_mirrors:
         return Hint(
             "if you built this package yourself, approve it in the TUI, or add a `mirror` block with `trusted = true` "
-            f"for {mirror.location} to the policy",
+            f"for {mirror.display_location} to the policy",
             Action.COMPARE_MIRROR,
         )
 
     # The origin registry would overrule the mirror, so it must not be a source. `init` skips it for an implied mirror.
     options = ["--accept-unmatched-mirror"]
     if mirror.id not in evidence.audit.hiding_mirrors:
-        options += ["--source", quote_word(mirror.location)]
+        options += ["--source", quote_word(hide_source_token(mirror.location))]
     hint = Hint(
         "if you built this package yourself, run " + quote_command("lock", *options, platforms=[platform]),
         Action.COMPARE_MIRROR,
