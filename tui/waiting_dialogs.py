@@ -18,6 +18,8 @@ class WaitingDialogs:
         self._host, self._app = host, app
         self._count = 0
         self._focus_changed = asyncio.Event()
+        self._released: Screen[Any] | None = None
+        """The last dialog that had to wait."""
         self._last_key_was_quit = False
 
     def note_focus_change(self) -> None:
@@ -31,14 +33,17 @@ class WaitingDialogs:
         self._last_key_was_quit = True
 
     @property
-    def is_user_typing(self) -> bool:
+    def must_wait(self) -> bool:
         if self._last_key_was_quit or not self._host.screen_stack:
             return False
-        return self._takes_text(self._host.screen)
+        return self._holds_back_dialogs(self._host.screen)
 
-    def _takes_text(self, screen: Screen[Any]) -> bool:
+    def _holds_back_dialogs(self, screen: Screen[Any]) -> bool:
         if screen not in self._host.screen_stack:
             return False
+        # An earlier write's error must be read before the form's preview, or it would seem to be about that preview.
+        if screen is self._released and screen.is_modal:
+            return True
         # A form counts as a whole, because tab and enter also pass through its buttons.
         is_form = isinstance(screen, GuardedScreen) and screen.IS_FORM
         return is_form or isinstance(screen.focused, Input)
@@ -49,12 +54,13 @@ class WaitingDialogs:
         async def wait_and_open() -> None:
             await self.wait_for_typing()
             open_dialog()
+            self._released = self._host.screen
 
         run_in_worker(self._host, wait_and_open, group="dialog", exclusive=False)
 
     async def wait_for_typing(self) -> None:
         """Return once a dialog may open."""
-        while self.is_user_typing:
+        while self.must_wait:
             await self._wait_until_left(self._host.screen)
         # Closing the app also closes its forms.
         if not self._host.is_running:
@@ -65,7 +71,7 @@ class WaitingDialogs:
         self._count += 1
         self._app.has_waiting_dialog = True
         try:
-            while self._takes_text(screen):
+            while self._holds_back_dialogs(screen):
                 self._focus_changed.clear()
                 await self._focus_changed.wait()
         finally:

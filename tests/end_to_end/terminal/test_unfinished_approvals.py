@@ -2,7 +2,8 @@
 
 import pytest
 from end_to_end.support.repositories.fix_project import MIRROR_URL
-from end_to_end.support.tui.hint_following import approve, confirm, follow, open_repository, read_approved
+from end_to_end.support.tui.hint_following import approve, confirm, deny_version, follow, open_repository, read_approved
+from end_to_end.support.tui.live_review import POLICY, follow_disk
 from end_to_end.support.tui.writers import APPROVALS, ROOTS, return_to_review
 
 STEP = "lock the approved build"
@@ -63,3 +64,18 @@ def test_mismatch_without_an_approval_keeps_the_key(project, disk):
     repository.open(fail, source=SOURCES)
     repository.world = project.publish("old", mirrored=["all replaced"])
     repository.open(look, source=SOURCES)
+
+
+def test_denied_version_has_no_such_step(project, disk):
+    async def scenario(d):
+        await d.press("C")
+        disk.room = 1
+        await approve(d)
+        await return_to_review(d)
+        assert STEP in d.detail
+        project.write({POLICY: deny_version("1.0.0")})
+        await follow_disk(d)
+        assert "denied" in d.detail
+        assert STEP not in d.detail
+
+    open_repository(project, "old", mirrored=["linux replaced"]).open(scenario, source=SOURCES, size=(160, 60))

@@ -13,7 +13,7 @@ from end_to_end.support.tui.writers import (
     settle,
     take_steps,
 )
-from textual.events import Key, MouseDown, MouseUp
+from textual.events import AppBlur, Key, MouseDown, MouseUp
 from textual.widgets import Input
 
 from lockwarden.tui.review.screen import ReviewScreen
@@ -246,3 +246,57 @@ def test_dialog_opens_after_the_filter_that_was_typed_during_its_download(projec
         assert not d.app.written
 
     planted(project)(scenario)
+
+
+@pytest.mark.parametrize(
+    ("keys", "is_written"),
+    [
+        (["slash", *"really", "backspace", "y", "enter"], False),
+        (["X", *"yanked"], False),
+        (["X", *"advisory", "enter", "y"], True),
+        (["slash", *"se", "y", "y"], True),
+        (["slash", "down", "y"], True),
+        (["f", "y"], True),
+    ],
+)
+def test_word_for_a_field_that_a_dialog_has_kept_from_opening_is_no_answer(project, keys, is_written):
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        d.app.reaction_seconds = 3600
+        await hit(d, *keys)
+        await d.settle()
+        assert (bool(d.app.written), d.shows(FileDiffScreen)) == (is_written, not is_written)
+
+    planted(project)(scenario)
+
+
+def test_slash_in_a_dialog_that_the_user_has_seen_does_not_disable_its_answer(project):
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        await hit(d, "slash", "y")
+        await d.settle()
+        assert d.app.written
+
+    planted(project)(scenario)
+
+
+def test_another_window_does_not_end_the_wait(project, disk):
+    async def scenario(d):
+        await fail_a_ban_after(d, disk, "slash")
+        d.app.post_message(AppBlur())
+        await d.handled()
+        await hit(d, *"sentry")
+        assert d.state.filter.text == "sentry"
+
+    clean(project)(scenario)
+
+
+def test_waiting_error_comes_before_the_preview_of_the_form(project, disk):
+    async def scenario(d):
+        await fail_a_ban_after(d, disk, "X", "a")
+        await hit(d, "enter")
+        await d.until(lambda: d.shows(ConfirmScreen) and d.app.has_waiting_dialog)
+        await hit(d, "escape")
+        await d.reach(FileDiffScreen)
+
+    clean(project)(scenario)
