@@ -41,7 +41,8 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.PROXY_REFUSED: ProblemDescription(
         "proxy connection failed",
         "The proxy failed or refused to connect to the server.",
-        "Check the proxy URL in `HTTPS_PROXY`, or add the server's hostname to `NO_PROXY` to connect directly.",
+        "Allow the server in your proxy, check the proxy URL in `HTTPS_PROXY`, or add the server's hostname to "
+        "`NO_PROXY` to connect directly.",
     ),
     ProblemCode.TIMEOUT: ProblemDescription(
         "request timed out",

@@ -5,21 +5,17 @@ approval makes the review pass while the commit is still rejected. These concern
 """
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence
-from typing import Final
 
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.model.concerns import WOULD_FAIL, Attention, Concern, convert_problem, sort_concerns
+from lockwarden.core.reports.model.concerns import Attention, CommitRisk, Concern, convert_problem, sort_concerns
 from lockwarden.core.reports.model.entry_summaries import EntrySummary, summarize_entry
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
-
-_MAY_NOT_PASS: Final = "`lockwarden check --base HEAD` may not pass"
-_USES_COMMITTED_RULES: Final = "the hook uses the committed rules"
 
 
 def find_head_context(context: ReviewContext) -> ReviewContext | None:
@@ -99,7 +95,7 @@ def _add_rejections(
     at_head = review_provider(
         provider.entry, provider.audit, settings=review.settings, platforms=review.platforms, context=head
     )
-    already_marked = {concern.code for concern in summary.concerns if concern.consequence == WOULD_FAIL}
+    already_marked = {concern.code for concern in summary.concerns if concern.commit_risk is CommitRisk.WOULD_FAIL}
     concerns = summarize_entry(replace(review, context=head), at_head).concerns
     rejections = [concern for concern in concerns if is_rejection(concern) and concern.code not in already_marked]
     if not rejections:
@@ -120,9 +116,7 @@ def may_block_commit(summary: EntrySummary) -> bool:
     """Return whether a summary from `CommitChecker` has an error, or warns of one under HEAD's rules."""
     if summary.attention <= Attention.INCOMPLETE:
         return True
-    return any(
-        concern.consequence in {WOULD_FAIL, _MAY_NOT_PASS, _USES_COMMITTED_RULES} for concern in summary.concerns
-    )
+    return any(concern.commit_risk is not None for concern in summary.concerns)
 
 
 def name_edited_rules(context: ReviewContext, head: ReviewContext) -> str:
@@ -137,22 +131,22 @@ def name_edited_rules(context: ReviewContext, head: ReviewContext) -> str:
 
 
 def _convert_to_warning(concern: Concern) -> Concern:
-    consequence = WOULD_FAIL
+    risk = CommitRisk.WOULD_FAIL
     if concern.attention is Attention.INCOMPLETE:
-        consequence = _MAY_NOT_PASS
-    return replace(concern, attention=Attention.WARNING, consequence=consequence)
+        risk = CommitRisk.MAY_NOT_PASS
+    return replace(concern.with_commit_risk(risk), attention=Attention.WARNING)
 
 
 def _advise_two_commits(concern: Concern, edited_rules: str) -> Concern:
     """The usual hint would ask for the pin or the approval that the user has just written."""
     return replace(
-        _convert_to_warning(concern),
+        concern.with_commit_risk(CommitRisk.USES_COMMITTED_RULES),
+        attention=Attention.WARNING,
         subject=edited_rules,
         # The keys of a warning that `check` counts would hide this one from the changes to review.
         keys=frozenset(replace(key, details=(edited_rules, key.details)) for key in concern.keys),
         phrase=f"commit the {edited_rules} first",
         sentence=f"this passes only with your uncommitted {edited_rules}",
-        consequence=_USES_COMMITTED_RULES,
         hint=f"commit the {edited_rules} separately, then the lock files",
         hashes=frozenset(),
         awaits_merge=True,

@@ -29,15 +29,20 @@ from lockwarden.tui.app import LockwardenApp
 lock, upgrade = COMMANDS["lock"], COMMANDS["upgrade"]
 UNKNOWN, ADDED = "replacement-unknown", "replacement-added"
 LISTING = "lockwarden.core.workspace.lock_records.list_tracked_files"
+REFUSED, WITHHELD = {"fix-refused"}, {"hashes-withheld", "install-fails"}
+
+
+def assert_refused(result, codes):
+    """Every refusal has these codes, so the report must also name the lock file that has the evidence."""
+    assert (result.code, set(list_codes(result.out))) == (1, codes)
+    assert DEV in result.out
 
 
 @pytest.mark.parametrize("command", COMMANDS)
 def test_refusal_names_the_lock_file_and_ends_when_that_root_accepts(project: Project, command: str) -> None:
     roots = prepare(project, "replaced")
     before = project.read_lock("prod")
-    result = COMMANDS[command](roots)
-    assert result.code == 1
-    assert DEV in result.out
+    assert_refused(COMMANDS[command](roots), {"lock": WITHHELD}.get(command, REFUSED))
     project.write({DEV: project.render(REPLACED), PROD: before})
     assert COMMANDS[command](roots).code == 0
     assert roots.accepts_linux
@@ -59,7 +64,7 @@ def test_history_shows_a_replacement_that_was_locked_beside_the_original(project
     roots = prepare(project, "replaced")
     project.write({DEV: project.render("new", *roots.served.packages[LINUX].hashes)})
     project.commit()
-    assert upgrade(roots).code == 1
+    assert_refused(upgrade(roots), REFUSED)
 
 
 @pytest.mark.parametrize("version", ["1.0.0", "1.2.0"])
@@ -68,7 +73,7 @@ def test_edited_copy_of_the_entry_does_not_explain_it_away(project: Project, ver
     project.write({f"sandbox/{LOCK_FILE}": project.read_lock("dev").replace("1.1.0", version)})
     project.commit()
     project.publish("old", "new, rebuilt")
-    assert upgrade(roots).code == 1
+    assert_refused(upgrade(roots), REFUSED)
 
 
 @pytest.mark.parametrize("case", ["edited version", "leftover h1"])
@@ -88,14 +93,15 @@ def test_edited_registry_explains_only_what_opentofu_builds_itself(project: Proj
     project.write({DEV: project.read_lock("dev").replace("opentofu.org", "terraform.io"), "prod/main.tf": ""})
     roots.served = project.releases["new"] = replace(roots.served, address=f"registry.terraform.io/{namespace}/widget")
     project.publish("new")
-    assert lock(roots).code == code
+    result = lock(roots)
+    assert (result.code, "hashes-withheld" in list_codes(result.out)) == (code, bool(code))
 
 
 def test_selected_root_shows_an_h1_whose_replacement_was_locked_later(project: Project) -> None:
     roots = prepare(project, "replaced", "h1", is_selected=True)
     project.write({DEV: project.render(REPLACED, project.releases["new"].packages[LINUX].h1)})
     project.commit()
-    upgrade(roots)
+    assert_refused(upgrade(roots), {*REFUSED, "unexplained"})
     assert not roots.accepts_linux
 
 
@@ -125,7 +131,7 @@ def test_check_of_a_merge_reads_the_merged_lock_files(project: Project) -> None:
 def test_leftover_h1_does_not_hide_a_replacement(project: Project) -> None:
     roots = prepare(project, "replaced", "h1")
     project.write({DEV: drop_zh(project.render("new", project.releases["old"].packages[LINUX].h1, platforms=[LINUX]))})
-    assert lock(roots).code == 1
+    assert_refused(lock(roots), WITHHELD)
 
 
 def test_stray_h1_does_not_contradict_a_package_that_the_root_locks(project: Project) -> None:
@@ -137,7 +143,8 @@ def test_stray_h1_does_not_contradict_a_package_that_the_root_locks(project: Pro
 def test_failed_download_leaves_another_roots_h1_unchecked(project: Project) -> None:
     roots = prepare(project, "replaced", "h1")
     publish_without_windows_package(project, REPLACED, "old")
-    assert upgrade(roots).code == 3
+    result = upgrade(roots)
+    assert (result.code, list_codes(result.out)) == (3, ["fix-incomplete"])
     assert not roots.accepts_linux
 
 
@@ -169,14 +176,17 @@ def test_history_or_an_earlier_run_decides_behind_a_mirror(
         roots.run("check", "--platform=auto", paths=("dev",))
     project.write({DEV: drop_zh(project.read_lock("dev"))})
     project.publish(mirrored=["old", mirrored])
-    assert roots.run("upgrade", "widget", "--fresh").code == code
+    result = roots.run("upgrade", "widget", "--fresh")
+    assert result.code == code
+    if code:
+        assert_refused(result, {*REFUSED, "mirror-only"})
 
 
 def test_second_mirror_shows_which_platform_an_h1_belongs_to(project: Project, tmp_path) -> None:
     roots = prepare(project, "replaced", "h1", "mirror")
     project.copy_package("new", tmp_path / "second")
     roots.sources += (str(tmp_path / "second"),)
-    assert DEV in lock(roots).out
+    assert_refused(lock(roots), {*WITHHELD, "mirror-only"})
     assert not roots.accepts_linux
 
 
@@ -291,7 +301,7 @@ def test_shared_lock_file_follows_the_pin_of_each_root(project: Project, argumen
     roots = prepare(project, "agrees").lock_only_macos()
     project.write({"stage/main.tf": require_widget(), f"stage/{POLICY}": pin(project.releases["new, other key"])})
     (project.directory / "stage" / LOCK_FILE).symlink_to(f"../{PROD}")
-    project.run(*arguments, expected=1)
+    assert "key-changed" in list_codes(project.run(*arguments, expected=1).out)
     assert not roots.accepts_linux
     project.write({f"stage/{POLICY}": pin(roots.served)})
     project.run(*arguments)
@@ -304,7 +314,8 @@ def test_lock_and_the_tui_advise_from_the_history(project: Project) -> None:
     project.write({LOCK_FILE: both})
     project.commit()
     app = LockwardenApp(project.build_setup(project.publish("linux replaced")))
-    assert list_commands(project.run("lock", expected=1).out, "fix") == []
+    report = project.run("lock", expected=1).out
+    assert (list_codes(report), list_commands(report, "fix")) == (["disowned", "unexplained"], [])
 
     async def scenario(driver: Driver) -> None:
         await driver.until(lambda: driver.review.context.hints.committed_entries)
@@ -328,5 +339,8 @@ def test_resolve_never_drops_a_shared_hash_that_the_mirror_lacks(project: Projec
     project.write({LOCK_FILE: conflict, POLICY: policy})
     project.publish(mirrored=[mirrored])
     result = project.lockwarden.run("resolve", "--write", MIRROR, folder=project.directory)
-    assert result.code in {1, 3}
+    if is_resolved:
+        assert (result.code, list_codes(result.out)) == (3, ["mirror-only", "unchecked"])
+    else:
+        assert (result.code, list_codes(result.out)) == (1, ["fix-refused"])
     assert project.lock_file.read_text() == (project.render("new", platforms=PLATFORMS) if is_resolved else conflict)

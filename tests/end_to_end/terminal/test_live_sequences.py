@@ -15,7 +15,7 @@ from end_to_end.support.repositories.fix_project import PLANTED_H1, PLANTED_ZH, 
 from end_to_end.support.tui.live_review import POLICY, LiveRepository, find_counts, follow_disk
 from fakes.driver import Driver
 
-from lockwarden.core.reports.model.concerns import WOULD_FAIL
+from lockwarden.core.reports.model.concerns import CommitRisk
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.choice import ChoiceScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
@@ -205,7 +205,7 @@ class Sequence:
             if str(path) in rejected:
                 assert root.attention.is_problem, context
             else:
-                assert all(concern.consequence != WOULD_FAIL for concern in concerns), context
+                assert all(concern.commit_risk is not CommitRisk.WOULD_FAIL for concern in concerns), context
         assert rejected <= set(map(str, driver.view.overview.roots)), context
         assert not rejected or re.search("[Ff]ailed|[Ii]ncomplete|warning|to review|Cannot| first", driver.lines[0]), (
             context
