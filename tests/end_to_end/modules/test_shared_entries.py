@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 from end_to_end.support.modules.module_checks import LOCK, edit_locked_files
-from end_to_end.support.modules.module_team import list_problems, registry_call, summarize
+from end_to_end.support.modules.module_team import FROM_CHANGE, list_problems, registry_call, summarize
 from fakes.git_commands import git
 
 from lockwarden.core.module_audit import listing
@@ -60,13 +60,12 @@ def test_commit_that_leaves_the_module_lock_alone_lists_only_its_root(team, monk
 @pytest.mark.parametrize(("arguments", "directory"), [(["prod"], "."), ([], "prod")])
 def test_lock_of_one_root_needs_the_copy_that_was_reviewed_in_another(team, arguments, directory):
     team.start(EXACT + registry_call("db"), EXACT, is_locked=False)
-    team.root("stage", EXACT)
     team.install("dev", "vpc")
     team.publish("vpc", "1.0.0", "# moved")
     assert team.lock(*arguments, directory=directory).code == 3
     assert not (team.top / LOCK).exists()
 
-    team.install("stage", "vpc")
+    team.install("dev", "vpc")
     assert team.lock(*arguments, directory=directory).code == 0
     assert team.read_lock().count('module "') == 1
 
@@ -154,6 +153,7 @@ def test_conflict_is_named_and_its_way_out_passes(team):
         assert "--lock" not in result.err
 
     team.git("checkout", "main", "--", LOCK)
+    assert summarize(team.run_hook()) == (1, {"module-unlocked"})
     team.write({LOCK: team.read_lock() + own_entry})
     assert summarize(team.run_hook()) == (0, set())
 
@@ -165,3 +165,55 @@ def test_offline_hint_for_a_large_module_leads_to_a_pass(team):
     (problem,) = list_problems(team.run("modules", "--format=json"))
     assert problem["code"] == "module-not-compared"
     assert team.run(*problem["hint"].split("`")[1].split()[1:]).code == 0
+
+
+def test_copy_that_a_variable_may_have_selected_is_compared(team):
+    variable = 'variable "release" {\n  default = "1.0.0"\n}\n'
+    team.start(variable + EXACT.replace('"1.0.0"', "var.release"))
+    team.publish("vpc", "2.0.0")
+    team.install("dev", "vpc", "2.0.0")
+    assert summarize(team.run("check", "--modules", "--format=json")) == (1, {"module-changed"})
+
+
+@pytest.mark.parametrize(("has_files", "exit_code"), [(False, 0), (True, 3)])
+def test_copy_that_cannot_be_compared_blocks_only_a_new_entry_with_files(team, has_files, exit_code):
+    team.start("")
+    team.root("dev", EXACT)
+    team.lock()
+    if not has_files:
+        edit_locked_files(team.top, lambda entry: {} if "/vpc/" in entry.source else dict(entry.files))
+    team.install("dev", "vpc")
+    (team.top / "dev/.terraform/modules/vpc/dangling").symlink_to("missing")
+    result = team.run_hook()
+    assert (result.code, "module-not-compared" in result.out) == (exit_code, True)
+    team.commit()
+    assert team.run("check", "--modules").code == 3
+
+
+def test_merged_entry_applies_as_it_is_with_from_change(team):
+    team.write({".lockwarden.hcl": FROM_CHANGE})
+    team.start("")
+    team.root("dev", EXACT)
+    team.lock()
+    team.merge_from_main()
+    result = team.run_hook()
+    assert (result.code, "module-lock-added" in result.out) == (0, False)
+
+
+@pytest.mark.parametrize(("has_moved", "expected"), [(False, (0, set())), (True, (1, {"module-lock-false"}))])
+def test_force_push_verifies_the_entry_that_it_repeats(team, has_moved, expected):
+    team.start("")
+    team.root("dev", EXACT)
+    team.lock()
+    team.commit()
+    for branch in ("main", "change"):
+        team.git("update-ref", f"refs/remotes/origin/{branch}", branch)
+    team.git("commit", "--amend", "--message=Reworded")
+    if has_moved:
+        team.publish("vpc", "1.0.0", "# moved")
+
+    old, new = team.git("rev-parse", "origin/change", "HEAD").split()
+    push = {"FROM_REF": old, "TO_REF": new, "REMOTE_NAME": "origin", "REMOTE_BRANCH": "refs/heads/change"}
+    variables = {f"PRE_COMMIT_{name}": value for name, value in push.items()}
+    hook = ("check", "--modules", "--names-follow", "--base=HEAD", "--format=json", "--", "dev/main.tf", LOCK)
+    assert summarize(team.lockwarden.run(*hook, folder=team.top, **variables)) == expected
