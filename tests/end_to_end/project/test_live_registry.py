@@ -11,6 +11,7 @@ from end_to_end.support.ci.ci_action import ROOT
 from end_to_end.support.modules.module_packages import build_zip
 from servers.installed import PROGRAM
 
+from lockwarden.core.values import ProblemCode
 from lockwarden.demo.releases import build_registry_sites
 from lockwarden.demo.world import Response
 
@@ -136,3 +137,14 @@ def test_each_fault_of_a_registry_fails_the_script(run_script, client, fault, ca
     result = run_script(client, fault)
     assert result.returncode in {1, 3}, result.stdout + result.stderr
     assert cause in result.stdout  # The refusals of `fix` share their codes.
+
+
+def test_passing_check_of_a_partly_read_root_fails_the_target(program_environment, tmp_path):
+    """The real `fix` refuses such a root first, so only a stand-in reaches the script's search of the report."""
+    program = tmp_path / "programs/lockwarden"
+    program.parent.mkdir()
+    program.write_text(f"#!/bin/sh\necho '\"{ProblemCode.REQUIREMENTS_INCOMPLETE}\"' >report.json\n")
+    program.chmod(0o755)
+    result = run_make(program_environment(), f"BIN={program.parent}")
+    assert result.returncode != 0
+    assert ProblemCode.REQUIREMENTS_INCOMPLETE in result.stdout
