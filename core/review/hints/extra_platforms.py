@@ -51,7 +51,7 @@ def _choose_hint(row: HashRow, mirror: SourceRef, platform: Platform, evidence: 
     if policy.adds_origin(evidence.audit.address) or evidence.trusted_mirrors or evidence.unqueried_mirrors:
         return Hint(
             "if you built this package yourself, approve it in the TUI, or add a `mirror` block with `trusted = true` "
-            f"for {mirror.display_location} to the policy",
+            f"for {hide_source_token(mirror.location)} to the policy",
             Action.COMPARE_MIRROR,
         )
 

@@ -8,6 +8,7 @@ from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
 
 from lockwarden.cli.main import lockwarden as root_command
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
+from lockwarden.demo.world import Response
 
 TOKEN = "Zk3Qx9Lm7Tr2Vb8Wn4Hs"
 MIRROR = f"https://private.example.test/{TOKEN}/"
@@ -15,6 +16,7 @@ SOURCES = {
     "mirror": [MIRROR],
     "mirror and origin": ["direct", MIRROR],
     "wrong path": [f"{MIRROR}missing/"],
+    "expired": [f"{MIRROR}expired/"],
     "plain HTTP": [MIRROR.replace("https", "http")],
     "query": [f"{MIRROR}?token={TOKEN}"],
 }
@@ -55,7 +57,10 @@ def test_no_output_has_the_token(project, command, sources):
         MirroredRelease(address=release.address, version=release.version, packages=release.packages)
         for release in (project.releases["darwin replaced"], project.releases[newest])
     ]
-    project.publish("old", "new, without windows", sites=[build_mirror_site(MIRROR, copies)])
+    refusal = Response(status=403, body=f'{{"errors": ["token {TOKEN} expired"]}}'.encode())
+    host, paths = build_mirror_site(f"{MIRROR}expired/", copies)
+    sites = [build_mirror_site(MIRROR, copies), (host, dict.fromkeys(paths, refusal))]
+    project.publish("old", "new, without windows", sites=sites)
     team = Team.create(project, planted="old", pinned="old", stale="old", extra="old")
     # Only the mirror has a package for Windows. The hint for that names the mirror itself.
     project.write({f"extra/{LOCK_FILE}": project.render("new", platforms=PLATFORMS)})
