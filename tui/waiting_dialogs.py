@@ -18,7 +18,8 @@ class WaitingDialogs:
         self._host, self._app = host, app
         self._count = 0
         self._focus_changed = asyncio.Event()
-        self._released: Screen[Any] | None = None
+        self._last_waiter: object = None
+        self.released: Screen[Any] | None = None
         """The last dialog that had to wait."""
         self._last_key_was_quit = False
 
@@ -27,6 +28,10 @@ class WaitingDialogs:
 
     def note_input(self) -> None:
         self._last_key_was_quit = False
+
+    def note_opening(self, screen: Screen[Any] | str) -> None:
+        if isinstance(screen, Screen) and asyncio.current_task() is self._last_waiter:
+            self.released = screen
 
     def note_quit(self) -> None:
         """The user has stopped typing, and must see at once whatever keeps the TUI open."""
@@ -42,7 +47,7 @@ class WaitingDialogs:
         if screen not in self._host.screen_stack:
             return False
         # An earlier write's error must be read before the form's preview, or it would seem to be about that preview.
-        if screen is self._released and screen.is_modal:
+        if screen is self.released and screen.is_modal:
             return True
         # A form counts as a whole, because tab and enter also pass through its buttons.
         is_form = isinstance(screen, GuardedScreen) and screen.IS_FORM
@@ -54,7 +59,6 @@ class WaitingDialogs:
         async def wait_and_open() -> None:
             await self.wait_for_typing()
             open_dialog()
-            self._released = self._host.screen
 
         run_in_worker(self._host, wait_and_open, group="dialog", exclusive=False)
 
@@ -62,6 +66,7 @@ class WaitingDialogs:
         """Return once a dialog may open."""
         while self.must_wait:
             await self._wait_until_left(self._host.screen)
+            self._last_waiter = asyncio.current_task()
         # Closing the app also closes its forms.
         if not self._host.is_running:
             raise asyncio.CancelledError

@@ -20,7 +20,7 @@ from lockwarden.tui.render.text import measure_width, render_plain, shorten
 _POLL_SECONDS: Final = 0.5
 """Frequent enough to show a stalled server within a second."""
 _GAP = 2
-DIALOG_WAITS: Final = "A dialog is waiting. It opens when you leave this field or form."
+DIALOG_WAITS: Final = "A dialog is waiting. It opens when you leave this field or dialog."
 
 
 class ActivityLine(Static):

@@ -16,6 +16,7 @@ from end_to_end.support.tui.writers import (
 from textual.events import AppBlur, Key, MouseDown, MouseUp
 from textual.widgets import Input
 
+from lockwarden.tui.answer_guard import TEXT_IGNORED
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.choice import QuitScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
@@ -243,7 +244,12 @@ def test_dialog_opens_after_the_filter_that_was_typed_during_its_download(projec
         await hit(d, *"sentry", "enter")
         await d.reach(kind)
         assert d.state.filter.text == "sentry"
-        assert not d.app.written
+
+        await hit(d, "X", *"advisory")
+        assert TEXT_IGNORED in d.text
+        await hit(d, "enter")
+        assert TEXT_IGNORED not in d.text
+        assert d.shows(kind)
 
     planted(project)(scenario)
 
@@ -251,7 +257,7 @@ def test_dialog_opens_after_the_filter_that_was_typed_during_its_download(projec
 @pytest.mark.parametrize(
     ("keys", "is_written"),
     [
-        (["slash", *"really", "backspace", "y", "enter"], False),
+        (["slash", *"really", "ctrl+w", "tab", "y", "enter"], False),
         (["X", *"yanked"], False),
         (["X", *"advisory", "enter", "y"], True),
         (["slash", *"se", "y", "y"], True),
