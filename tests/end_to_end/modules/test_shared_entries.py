@@ -65,7 +65,8 @@ def test_lock_of_one_root_needs_the_copy_that_was_reviewed_in_another(team, argu
     assert team.lock(*arguments, directory=directory).code == 3
     assert not (team.top / LOCK).exists()
 
-    team.install("dev", "vpc")
+    team.root("stage", EXACT)
+    team.install("stage", "vpc")
     assert team.lock(*arguments, directory=directory).code == 0
     assert team.read_lock().count('module "') == 1
 
@@ -164,7 +165,8 @@ def test_offline_hint_for_a_large_module_leads_to_a_pass(team):
     team.install("dev", "vpc")
     (problem,) = list_problems(team.run("modules", "--format=json"))
     assert problem["code"] == "module-not-compared"
-    assert team.run(*problem["hint"].split("`")[1].split()[1:]).code == 0
+    assert "`lockwarden modules --resolve`" in problem["hint"]
+    assert team.run("modules", "--resolve").code == 0
 
 
 def test_copy_that_a_variable_may_have_selected_is_compared(team):
@@ -217,3 +219,39 @@ def test_force_push_verifies_the_entry_that_it_repeats(team, has_moved, expected
     variables = {f"PRE_COMMIT_{name}": value for name, value in push.items()}
     hook = ("check", "--modules", "--names-follow", "--base=HEAD", "--format=json", "--", "dev/main.tf", LOCK)
     assert summarize(team.lockwarden.run(*hook, folder=team.top, **variables)) == expected
+
+
+def test_new_entry_in_an_existing_lock_needs_the_reviewed_copy_too(team):
+    team.start("")
+    for root in ("dev", "stage"):
+        team.root(root, EXACT)
+    team.install("dev", "vpc")
+    team.publish("vpc", "1.0.0", "# moved")
+    before = team.read_lock()
+    team.lock("stage")
+    assert team.read_lock() == before
+
+    # A root's own copy decides, even if another root has installed the moved tag.
+    team.install("stage", "vpc")
+    team.lock("dev")
+    assert team.read_lock() == before
+
+
+def test_untracked_file_does_not_hide_the_calls_of_its_root(team):
+    team.start(EXACT)
+    team.drop("vpc")
+    team.git("add", "--all")
+    team.write({"dev/draft.tf": ""})
+    assert summarize(team.run_hook(stages=False)) == (1, {"module-unlocked"})
+
+
+def test_branch_without_a_module_lock_can_commit_notes_and_merge_the_first_lock(team):
+    team.start(EXACT, is_locked=False)
+    team.write({"notes.txt": ""})
+    result = team.run_hook()
+    assert result.code == 0
+    assert LOCK not in result.out
+    team.lock()
+    team.write({"dev/outputs.tf": ""})
+    team.merge_from_main()
+    assert summarize(team.run_hook()) == (0, set())

@@ -53,9 +53,11 @@ class Typist:
 
     def before(self, kind, act):
         push_screen = self._d.app.push_screen
+        seen = []  # A dialog that has waited is pushed again.
 
         def push(screen, *args, **options):
-            if isinstance(screen, kind):
+            if isinstance(screen, kind) and screen not in seen:
+                seen.append(screen)
                 act()
             return push_screen(screen, *args, **options)
 
