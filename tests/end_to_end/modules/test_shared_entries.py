@@ -227,8 +227,9 @@ def test_new_entry_in_an_existing_lock_needs_the_reviewed_copy_too(team):
         team.root(root, EXACT)
     team.install("dev", "vpc")
     team.publish("vpc", "1.0.0", "# moved")
+    team.install("prod", "db")
     before = team.read_lock()
-    team.lock("stage")
+    assert team.lock("stage").code == 1
     assert team.read_lock() == before
 
     # A root's own copy decides, even if another root has installed the moved tag.
