@@ -37,4 +37,4 @@ def test_link_through_files_that_are_not_hashed_is_refused(package, text):
     (package / "link").symlink_to(text.format(package=package))
     with pytest.raises(ArchiveError) as error:
         hash_directory_files(package, exclude=".git")
-    assert error.value.code is ArchiveFault.LEAVING_LINK
+    assert error.value.code is ArchiveFault.LINK_TO_FOLDER
