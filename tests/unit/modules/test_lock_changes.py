@@ -7,7 +7,12 @@ from datetime import UTC, datetime
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind, diff_module_locks
+from lockwarden.core.modules.model.lock_changes import (
+    LockChange,
+    LockChangeKind,
+    diff_module_locks,
+    find_merged_entries,
+)
 from lockwarden.core.modules.model.module_lock import LockedModule, ModuleLock
 
 AT = datetime(2026, 11, 28, tzinfo=UTC)
@@ -92,3 +97,19 @@ def test_difference_describes_changed_field() -> None:
     assert describe(ONE, FILES) == f"was no files, now {FILES.h1}"
     assert describe(FILES, ONE) == f"was {FILES.h1}, now no files"
     assert (describe(None, ONE), describe(ONE, None)) == ("", "")
+
+
+@table(
+    ("current", "ours", "expected"),
+    [
+        ([ONE], [], [(LockChangeKind.ADDED, True)]),
+        ([TWO], [ONE], [(LockChangeKind.RELOCKED, True)]),
+        ([ONE, RESPELLED], [ONE], [(LockChangeKind.RELOCKED, True)]),
+        ([], [ONE], [(LockChangeKind.REMOVED, False)]),
+        ([FILES], [ONE], []),
+        ([ONE], [replace(FILES, revision="")], []),
+    ],
+)
+def test_merge_brings_new_revisions_and_removals(current, ours, expected):
+    changes = find_merged_entries(lock(*current), ours=lock(*ours))
+    assert [(change.kind, change.is_merged) for change in changes.values()] == expected

@@ -138,3 +138,12 @@ def test_block_with_ambiguous_end_is_not_replaced() -> None:
     lock = read_module_lock(b'module "x" {\n by = "Ada"\n at = "2026-11-28T05:00:00Z"\n}# end\n')
     with pytest.raises(OwnFileEditError, match="closing brace"):
         update_module_lock(lock, lock.modules)
+
+
+@pytest.mark.parametrize("newline", [b"\n", b"\r\n"])
+def test_conflict_is_one_diagnostic_at_its_marker_unless_it_is_in_a_comment(newline):
+    conflict = b"\n<<<<<<< HEAD\n=======\n>>>>>>> main\n".replace(b"\n", newline)
+    with pytest.raises(ModuleLockError) as error:
+        read_module_lock(conflict)
+    assert [(item.line, item.message) for item in error.value.diagnostics] == [(2, "unresolved merge conflict")]
+    assert read_module_lock(b"/*" + conflict + b"*/").modules == ()

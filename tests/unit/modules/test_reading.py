@@ -320,3 +320,17 @@ def test_client_specific_files_are_detected(repo: Path) -> None:
     assert (get_keys(other), other.client) == (["one"], Client.TERRAFORM)
     (repo / "root" / "main.tofu").unlink()
     assert not read_calls(repo).other_files
+
+
+@pytest.mark.parametrize(
+    ("version", "state"), [("1.0.0", InstalledState.NOT_INSTALLED), ("2.1.0", InstalledState.INSTALLED)]
+)
+def test_version_that_init_replaces_is_not_installed(repo, version, state):
+    record = ("vpc", "registry.opentofu.org/acme/vpc/aws", version, ".terraform/modules/vpc")
+    files = {
+        "main.tf": 'module "vpc" {\n  source  = "acme/vpc/aws"\n  version = "~> 2.0"\n}\n',
+        ".terraform/modules/modules.json": manifest(record),
+        ".terraform/modules/vpc/main.tf": "",
+    }
+    write_files(repo / "root", files)
+    assert [listed.installed for listed in read_calls(repo).calls] == [state]

@@ -15,7 +15,7 @@ from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKin
 from lockwarden.core.modules.model.module_lock import LockComparison, LockedModule
 from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.modules.rules.findings import collect_module_findings, compute_module_exit_code
+from lockwarden.core.modules.rules.findings import RELOCKED_HINT, collect_module_findings, compute_module_exit_code
 from lockwarden.core.modules.rules.review import LockReview, ModuleReview, map_module_paths
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.status import get_status_for_exit_code
@@ -283,3 +283,34 @@ def test_change_that_adds_unverifiable_files_is_not_told_to_lock_again() -> None
         locked_files=LockedFilesStatus.UNSUPPORTED,
     )
     assert ["--lock" in finding.hint for finding in collect_module_findings(call)] == [False, False]
+
+
+@table(
+    ("fields", "severity"),
+    [
+        ({"entry": None}, "note"),
+        ({"entry": None, "has_too_many_files": True}, "warning"),
+        ({"entry": LOCKED}, "warning"),
+    ],
+)
+def test_uncompared_copy_is_a_note_only_for_an_added_revision(fields, severity):
+    added = make_change(LockChangeKind.ADDED, None, replace(LOCKED, files=()))
+    call = replace(PLAIN, lock_change=added, lock_comparison=LockComparison(unchecked_reason="no files", **fields))
+    assert {item.code: item.severity for item in collect_module_findings(call)}["module-not-compared"] == severity
+
+
+@table(
+    ("resolution", "needs_maintainer"),
+    [
+        (Resolved(revision="f" * 40, description="x", version="1.2.0", upgraded_from="1.0.0"), False),
+        (Unresolved(reason="down", hint="retry"), False),
+        (Unresolved(reason="gone", hint="ask", absent=True), True),
+        (Resolved(revision="e" * 40, description="x", version="1.0.0"), True),
+    ],
+)
+def test_relock_needs_a_maintainer_only_if_no_release_can_explain_it(resolution, needs_maintainer):
+    change = make_change(LockChangeKind.RELOCKED, LOCKED, replace(LOCKED, revision="e" * 40))
+    in_range = replace(PLAIN.classification, kind="registry")
+    call = replace(PLAIN, classification=in_range, lock_change=change, resolution=resolution)
+    hints = {item.code: item.hint for item in collect_module_findings(call)}
+    assert (hints["module-relocked"] == RELOCKED_HINT) == needs_maintainer
