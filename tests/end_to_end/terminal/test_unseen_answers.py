@@ -249,7 +249,7 @@ def test_dialog_opens_after_the_filter_that_was_typed_during_its_download(projec
 
         await hit(d, "X", *"advisory")
         assert TEXT_IGNORED in d.text
-        await hit(d, "enter")
+        await hit(d, "down")
         assert TEXT_IGNORED not in d.text
         assert d.shows(kind)
 
@@ -259,9 +259,8 @@ def test_dialog_opens_after_the_filter_that_was_typed_during_its_download(projec
 @pytest.mark.parametrize(
     ("keys", "is_written"),
     [
-        (["slash", *"really", "ctrl+w", "tab", "y", "enter"], False),
+        (["slash", *"really", "ctrl+w", "tab", "y"], False),
         (["X", *"yanked"], False),
-        (["X", *"advisory", "enter", "y"], True),
         (["slash", *"se", "y", "y"], True),
         (["slash", "down", "y"], True),
         (["f", "y"], True),
@@ -306,5 +305,28 @@ def test_waiting_error_comes_before_the_preview_of_the_form(project, disk):
         await d.until(lambda: d.shows(ConfirmScreen) and d.app.has_waiting_dialog)
         await hit(d, "escape")
         await d.reach(FileDiffScreen)
+
+    clean(project)(scenario)
+
+
+def test_enter_after_an_ignored_word_cancels_the_preview(project):
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        d.app.reaction_seconds = 3600
+        await hit(d, "X", *"cve", "enter", "y")
+        await d.settle()
+        assert d.shows(ReviewScreen)
+        assert not d.app.written
+
+    planted(project)(scenario)
+
+
+def test_enter_after_an_ignored_word_leaves_an_error_open(project, disk):
+    async def scenario(d):
+        await fail_a_ban_after(d, disk, "slash")
+        await hit(d, "enter")
+        await d.reach(ConfirmScreen)
+        await hit(d, "X", *"cve", "enter")
+        assert d.shows(ConfirmScreen)
 
     clean(project)(scenario)
