@@ -22,7 +22,10 @@ def run_in_worker(
 def is_in_worker() -> bool:
     """A screen that a worker has opened inherits `active_worker`, so the tasks must be compared too."""
     worker = active_worker.get(None)
-    return worker is not None and worker._task is asyncio.current_task()
+    if worker is None:
+        return False
+    # From Python 3.12 on, a worker runs up to its first wait before Textual has stored its task.
+    return worker._task is None or worker._task is asyncio.current_task()
 
 
 async def wait_for_worker(worker: Worker[None] | None) -> None:
