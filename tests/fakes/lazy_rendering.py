@@ -69,3 +69,5 @@ def render_on_demand() -> Iterator[None]:
 def share_styles(app: App[Any]) -> None:
     """Share one stylesheet per theme so that it is parsed only once."""
     app.stylesheet = _STYLESHEETS.setdefault(app.theme, app.stylesheet)
+    # An earlier test may have switched its theme, which changes the shared stylesheet.
+    app.stylesheet.set_variables(app.get_css_variables())

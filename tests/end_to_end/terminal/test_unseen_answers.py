@@ -302,7 +302,9 @@ def test_waiting_error_comes_before_the_preview_of_the_form(project, disk):
     async def scenario(d):
         await fail_a_ban_after(d, disk, "X", "a")
         await hit(d, "enter")
-        await d.until(lambda: d.shows(ConfirmScreen) and d.app.has_waiting_dialog)
+        # The preview waits for the error or, if it was ready first, is below it.
+        await d.until(lambda: all(worker.is_finished for worker in d.app.workers if worker.group == "look"))
+        await d.reach(ConfirmScreen)
         await hit(d, "escape")
         await d.reach(FileDiffScreen)
 
