@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.comparison.changes import RuleChange
 from lockwarden.core.reports.model.limits import MAX_RULE_ROOTS
+from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions, complete_commands
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.rule_comparison import Effect, RootOutcome, RuleComparison, RuleEdit
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
@@ -88,11 +89,15 @@ def list_rule_problems(
     *,
     is_behind: bool = False,
     max_roots: int = MAX_RULE_ROOTS,
+    options: RepeatedOptions = NO_OPTIONS,
 ) -> list[Problem]:
     """Return the problems of a run, warnings first. `edited` has the run's result for each edited lock file."""
     problems = [problem for edit in comparison.edits for problem in describe_edit(edit, comparison.base)]
     problems += describe_outcomes(comparison, comparison.outcomes, edited, is_behind=is_behind, max_roots=max_roots)
-    problems += comparison.missed_bans
+    # Without the run's policy, a command could lock the very version that the change bans.
+    options = replace(options, spares_other_roots=True)
+    for ban in comparison.missed_bans:
+        problems.append(replace(ban.problem, hint=complete_commands(ban.problem.hint, ban.lock_files, options)))
     return sorted(problems, key=lambda problem: problem.severity is Severity.NOTE)
 
 

@@ -89,14 +89,21 @@ class RootOutcome(Struct, frozen=True, kw_only=True):
         return Effect.WILL_FAIL
 
 
+class MissedBan(Struct, frozen=True, kw_only=True):
+    """A new ban that cannot be applied to some roots."""
+
+    problem: Problem
+    lock_files: tuple[str, ...]
+    """The report adds these and the run's options to the hint's command."""
+
+
 class RuleComparison(Struct, frozen=True, kw_only=True):
     base: str
     edits: tuple[RuleEdit, ...]
     """Never empty."""
     outcomes: tuple[RootOutcome, ...] = ()
     """One for each governed root. Empty until they have been checked, and if no edit has an effect."""
-    missed_bans: tuple[Problem, ...] = ()
-    """A warning for each new ban that cannot be applied to some roots."""
+    missed_bans: tuple[MissedBan, ...] = ()
     is_merged: bool = False
     """Whether a merged commit has every edited file as it is now, so that the edits are not the author's."""
 
