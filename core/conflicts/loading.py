@@ -27,6 +27,7 @@ from lockwarden.core.lockfile.conflict_sides import (
     parse_index_stages,
 )
 from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.lockfile.names import is_searched_name
 from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.gate.content import permit_content
@@ -54,6 +55,25 @@ def find_conflict(
         file = locate_lock_file(path)
     except OSError as error:
         raise LockFileError(f"cannot read {path}: {error.strerror}", path=str(path)) from error
+    conflict = _read_conflict(file, second_reader, environ, client)
+    if conflict is not None and _is_other_kind_of_file(conflict):
+        raise LockFileError(
+            "cannot resolve this merge conflict, because the file is not a provider lock file",
+            path=str(file),
+            hint="resolve it in an editor",
+        )
+    return conflict
+
+
+def _is_other_kind_of_file(conflict: ConflictedLockFile) -> bool:
+    """The module lock and the approvals parse as lock files without entries. A merge would keep only our blocks."""
+    has_entries = any(side.lock_file.providers for side in conflict.sides)
+    return not has_entries and not is_searched_name(Path(conflict.path).name)
+
+
+def _read_conflict(
+    file: Path, second_reader: SecondReader, environ: Mapping[str, str], client: Client | None
+) -> ConflictedLockFile | None:
     data = read_lock_file_bytes(file)
     try:
         conflict = parse_conflict(data, path=str(file), second_reader=second_reader, client=client)

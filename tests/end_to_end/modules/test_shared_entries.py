@@ -148,7 +148,9 @@ def test_conflict_is_named_and_its_way_out_passes(team):
     check, resolve = team.run("check", "--modules"), team.run("resolve", "--format=json")
     assert (check.code, resolve.code, resolve.out) == (2, 0, without_conflict.out)
     assert LOCK not in without_conflict.err
-    for result in (check, resolve):
+    conflicted, named = team.read_lock(), team.run("resolve", "--write", LOCK)
+    assert (named.code, team.read_lock()) == (2, conflicted)
+    for result in (check, resolve, named):
         assert LOCK in result.err
         assert "merge conflict" in result.err
         assert "--lock" not in result.err
@@ -157,6 +159,22 @@ def test_conflict_is_named_and_its_way_out_passes(team):
     assert summarize(team.run_hook()) == (1, {"module-unlocked"})
     team.write({LOCK: team.read_lock() + own_entry})
     assert summarize(team.run_hook()) == (0, set())
+
+
+@pytest.mark.parametrize(
+    ("name", "entry", "is_refused"),
+    [
+        (".lockwarden/approvals.hcl", 'approval "example.test/acme/widget" {\n}\n', True),
+        ("dev/calls.tf", EXACT, True),
+        ("dev/.terraform.lock.hcl", "# A root without providers.\n", False),
+    ],
+)
+def test_resolve_drops_no_side_of_another_kind_of_file(team, name, entry, is_refused):
+    team.start("")
+    conflicted = f"<<<<<<< ours\n=======\n{entry}>>>>>>> theirs\n"
+    team.write({name: conflicted})
+    result = team.run("resolve", "--write", name)
+    assert (result.code == 2, (team.top / name).read_text() == conflicted) == (is_refused, is_refused)
 
 
 def test_offline_hint_for_a_large_module_leads_to_a_pass(team):
