@@ -16,7 +16,7 @@ from end_to_end.support.tui.writers import (
 from textual.events import AppBlur, Key, MouseDown, MouseUp
 from textual.widgets import Input
 
-from lockwarden.tui.answer_guard import TEXT_IGNORED
+from lockwarden.tui.answer_guard import PREVIEW_CANCELLED, TEXT_IGNORED
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.choice import QuitScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
@@ -252,6 +252,74 @@ def test_dialog_opens_after_the_filter_that_was_typed_during_its_download(projec
         await hit(d, "down")
         assert TEXT_IGNORED not in d.text
         assert d.shows(kind)
+
+    planted(project)(scenario)
+
+
+async def leave_filter_for_waiting_fix(d):
+    d.hit("f", "slash")
+    await d.until_shown(DIALOG_WAITS)
+    await hit(d, "enter")
+    await d.reach(FileDiffScreen)
+
+
+@pytest.mark.parametrize(
+    ("reaction_seconds", "keys", "is_written"),
+    [
+        (3600, ["3", "y"], False),
+        (3600, ["j", "3", "y"], False),
+        (3600, ["j", "y"], True),
+        (3600, ["percent_sign", "y"], True),
+        (0, ["3", "y"], True),
+    ],
+)
+def test_quick_key_of_the_main_screen_cancels_a_preview_that_waited(project, reaction_seconds, keys, is_written):
+    async def scenario(d):
+        await leave_filter_for_waiting_fix(d)
+        d.app.reaction_seconds = reaction_seconds
+        await hit(d, *keys)
+        await d.settle()
+        assert d.shows(ReviewScreen)
+        assert bool(d.app.written) == is_written
+
+    planted(project)(scenario)
+
+
+def test_key_that_cancels_a_preview_is_not_lost(project):
+    async def scenario(d):
+        await leave_filter_for_waiting_fix(d)
+        d.app.reaction_seconds = 3600
+        await hit(d, "slash")
+        await d.until_shown(PREVIEW_CANCELLED)
+        await hit(d, *"sentry")
+        assert d.state.filter.text == "sentry"
+
+    planted(project)(scenario)
+
+
+def test_preview_of_the_question_about_quitting_does_not_wait_for_the_filter(project):
+    async def scenario(d):
+        await d.press("n", "space", "slash", "ctrl+q")
+        await d.reach(QuitScreen)
+        await hit(d, "w")
+        await d.reach(FileDiffScreen)
+        await d.press("y")
+        await d.until(lambda: d.app.written)
+
+    planted(project)(scenario)
+
+
+def test_preview_that_opened_behind_an_editor_must_be_drawn_again(project):
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        typed_in_editor = Key("y", "y")
+        d.app.app_resume_signal.publish(d.app)
+        d.app.refresh(layout=True)
+        d.app.post_message(typed_in_editor)
+        await d.settle()
+        assert not d.app.written
+        await d.press("y")
+        await d.until(lambda: d.app.written)
 
     planted(project)(scenario)
 
