@@ -16,6 +16,7 @@ from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
+from lockwarden.tui.terminal import discard_unread_input
 
 NO_PROGRAMS = "cannot open an editor or a browser from a read-only or web session"
 
@@ -43,8 +44,12 @@ class Launcher:
         file = path if unlocked_root is None else Path(unlocked_root.path)
         try:
             command = await asyncio.to_thread(programs.build_editor_command, file, line)
+            last_seen = self._host.screen
             with self._host.suspend():
                 code = await asyncio.to_thread(programs.run, command)
+                # An editor with its own window leaves keys unread. They must not answer a dialog that opened meanwhile.
+                if self._host.screen is not last_seen:
+                    discard_unread_input()
         except SuspendNotSupported:
             self._app.show_message("cannot open an editor because this terminal cannot suspend the TUI")
             return

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import os
+import sys
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from textual._xterm_parser import XTermParser
 from textual.events import Key, Paste
 
-from lockwarden.tui.terminal import InputFilter
+from lockwarden.tui.terminal import InputFilter, discard_unread_input
 
 
 def filter_input(*chunks: bytes) -> bytes:
@@ -128,3 +131,14 @@ def parse_chunks(chunks):
     input_filter = InputFilter()
     filtered = b"".join(input_filter.feed(chunk, final=chunk == PAUSE) for chunk in chunks)
     return list(XTermParser().feed(filtered.decode()))
+
+
+def test_unread_input_is_discarded_even_without_its_line_ending(monkeypatch):
+    controller, terminal = os.openpty()
+    with os.fdopen(controller, "r+b", buffering=0) as keyboard, os.fdopen(terminal, "rb", buffering=0) as stdin:
+        monkeypatch.setattr(sys, "__stdin__", stdin)
+        keyboard.write(b"y")
+        assert keyboard.read(1) == b"y"  # The echo shows that the key has arrived.
+        discard_unread_input()
+        keyboard.write(b"j\n")
+        assert stdin.read(10) == b"j\n"
