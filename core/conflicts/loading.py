@@ -58,7 +58,7 @@ def find_conflict(
     conflict = _read_conflict(file, second_reader, environ, client)
     if conflict is not None and _is_other_kind_of_file(conflict):
         raise LockFileError(
-            "cannot resolve this merge conflict, because the file is not a provider lock file",
+            f"cannot resolve the merge conflict in {file}, because it is not a provider lock file",
             path=str(file),
             hint="resolve it in an editor",
         )

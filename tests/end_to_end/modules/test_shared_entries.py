@@ -177,6 +177,18 @@ def test_resolve_drops_no_side_of_another_kind_of_file(team, name, entry, is_ref
     assert (result.code == 2, (team.top / name).read_text() == conflicted) == (is_refused, is_refused)
 
 
+def test_branch_that_is_behind_is_not_taken_for_a_merge_that_reverts_an_entry(team):
+    team.start(RANGE)
+    team.git("checkout", "main")
+    team.publish("vpc", "1.1.0")
+    team.relock("vpc")
+    team.commit()
+    team.git("checkout", "change")
+    team.write({"dev/outputs.tf": ""})
+    team.commit()
+    assert summarize(team.run_ci()) == (0, set())
+
+
 def test_offline_hint_for_a_large_module_leads_to_a_pass(team):
     team.publish("vpc", "1.0.0", other_files=2000)
     team.start(EXACT)

@@ -1,10 +1,16 @@
 """After a partly failed approval, the review offers the step that writes the other lock files."""
 
 import pytest
+from builders.versioned_releases import LINUX
+from end_to_end.support.mirrors.company import OCI, OLD
+from end_to_end.support.mirrors.compared_mirror import LISTED
 from end_to_end.support.repositories.fix_project import MIRROR_URL
+from end_to_end.support.tui.company_review import open_review
 from end_to_end.support.tui.hint_following import approve, confirm, deny_version, follow, open_repository, read_approved
 from end_to_end.support.tui.live_review import POLICY, follow_disk
 from end_to_end.support.tui.writers import APPROVALS, ROOTS, return_to_review
+
+from lockwarden.tui.mirrors.subject import find_unlocked_builds
 
 STEP = "lock the approved build"
 SOURCES = ("direct", MIRROR_URL)
@@ -47,6 +53,22 @@ def test_second_approval_writes_every_remaining_root_and_platform(project, disk,
     assert approved
     for root in (*ROOTS, "storage"):
         assert [hash_ for hash_ in approved if hash_ not in project.read_lock(root)] == []
+
+
+@pytest.mark.parametrize(("kind", "lacks_hash"), [(LISTED, False), (OCI, True)])
+def test_only_an_oci_mirrors_build_also_needs_its_zh(compared_mirror, kind, lacks_hash):
+    mirror = compared_mirror
+    mirror.kind = kind
+    mirror.patch(LINUX)
+    mirror.serve()
+    mirror.approve(LINUX)
+    mirror.lock(mirror.packages[OLD][LINUX].h1)
+    mirror.project.commit()
+
+    async def scenario(d):
+        assert bool(find_unlocked_builds(d.view.review, d.view.provider)) == lacks_hash
+
+    open_review(mirror, scenario, source=("direct", mirror.source))
 
 
 def test_mismatch_without_an_approval_keeps_the_key(project, disk):

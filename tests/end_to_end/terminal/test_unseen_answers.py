@@ -135,6 +135,29 @@ def test_key_that_a_busy_app_handles_after_the_drawing_is_still_early(project, d
     planted(project)(scenario)
 
 
+def test_update_that_draws_nothing_is_no_frame(project):
+    async def scenario(d):
+        await preview(d, WRITERS["fix"])
+        d.app.answer_guard.forget_frame()
+        d.app._display(d.screen, None)
+        assert d.app.answer_guard.drawn_screen is None
+        d.app.refresh(layout=True)
+
+    planted(project)(scenario)
+
+
+def test_quick_file_name_can_start_with_a_key_of_the_main_screen(project):
+    async def scenario(d):
+        await d.press("E")
+        await d.reach(ExportScreen)
+        await d.fill("")
+        d.app.reaction_seconds = 3600
+        await hit(d, *"base.md")
+        assert d.screen.focused.value == "base.md"
+
+    clean(project)(scenario)
+
+
 def test_early_click_is_ignored(project):
     async def scenario(d):
         await preview(d, WRITERS["fix"])

@@ -62,6 +62,7 @@ def test_newest_matching_version_is_selected(versions: str, constraint: str, exp
         ("1.0.0-rc1", ">= 1.0.0-beta", False),
         ("", "1.1.0", False),
         ("1.0.0", "latest", False),
+        ("1.0.0", "2.0.0 || 1.0.0", False),
         pytest.param("1.0.0", "1.0.0" + " " * 1000, False, id="constraint past the limit"),
     ],
 )

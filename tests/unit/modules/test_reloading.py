@@ -34,6 +34,11 @@ def test_unchanged_call_keeps_its_nested_calls():
     assert keep_resolutions(listing(PARENT), QUERIED) == QUERIED
 
 
+def test_failed_download_stays_failed_with_the_calls_that_were_found():
+    failed = listing(replace(PARENT, download_failure="unreadable file"), make_call("eks.vpc", file=""))
+    assert keep_resolutions(listing(PARENT), failed) == failed
+
+
 def test_edited_call_keeps_nothing():
     bumped = listing(make_call("eks", "2.0.0"))
     assert keep_resolutions(bumped, QUERIED) == bumped

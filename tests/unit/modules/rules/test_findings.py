@@ -152,6 +152,12 @@ def test_relocked_entry_is_reported_once_with_upstream_state(
     assert compute_module_exit_code([listing(call)]) is ExitCode.FINDINGS
 
 
+def test_moved_tag_does_not_excuse_differing_files():
+    comparison = LockComparison(entry=LOCKED, differences=("main.tf was modified",))
+    call = replace(PLAIN, lock_comparison=comparison, resolution=MOVED, version="1.0.0")
+    assert [finding.code for finding in collect_module_findings(call)] == ["module-moved", "module-changed"]
+
+
 def test_trusted_lock_change_is_a_note_and_becomes_baseline() -> None:
     change = make_change(LockChangeKind.RELOCKED, LOCKED, OTHER, trusted=True)
     call = replace(PLAIN, lock_comparison=LockComparison(entry=OTHER), lock_change=change, resolution=MOVED)
