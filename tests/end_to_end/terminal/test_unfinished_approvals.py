@@ -1,7 +1,7 @@
 """After a partly failed approval, the review offers the step that writes the other lock files."""
 
 import pytest
-from builders.versioned_releases import LINUX
+from builders.versioned_releases import LINUX, LOCK_FILE
 from end_to_end.support.mirrors.company import OCI, OLD
 from end_to_end.support.mirrors.compared_mirror import LISTED
 from end_to_end.support.repositories.fix_project import MIRROR_URL
@@ -69,6 +69,20 @@ def test_only_an_oci_mirrors_build_also_needs_its_zh(compared_mirror, kind, lack
         assert bool(find_unlocked_builds(d.view.review, d.view.provider)) == lacks_hash
 
     open_review(mirror, scenario, source=("direct", mirror.source))
+
+
+def test_first_approval_reaches_a_root_with_the_same_mismatch_in_another_row(project):
+    repository = open_repository(project, "old", mirrored=["linux replaced"])
+    project.write({f"{ROOTS[0]}/{LOCK_FILE}": project.render("old", platforms=[LINUX])})
+
+    async def scenario(d):
+        assert len(d.view.row.paths) == 1
+        await d.press("C")
+        await approve(d)
+
+    repository.open(scenario, source=SOURCES)
+    (approved,) = (hash_ for hash_ in read_approved(project) if hash_.startswith("h1:"))
+    assert [root for root in ROOTS if approved not in project.read_lock(root)] == []
 
 
 def test_mismatch_without_an_approval_keeps_the_key(project, disk):
