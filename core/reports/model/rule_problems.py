@@ -12,7 +12,7 @@ from lockwarden.core.policy.comparison.changes import RuleChange
 from lockwarden.core.reports.model.limits import MAX_RULE_ROOTS
 from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions, complete_commands
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.model.rule_comparison import Effect, RootOutcome, RuleComparison, RuleEdit
+from lockwarden.core.review.model.rule_comparison import Effect, MissedBan, RootOutcome, RuleComparison, RuleEdit
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.hints import join_hints
@@ -94,11 +94,23 @@ def list_rule_problems(
     """Return the problems of a run, warnings first. `edited` has the run's result for each edited lock file."""
     problems = [problem for edit in comparison.edits for problem in describe_edit(edit, comparison.base)]
     problems += describe_outcomes(comparison, comparison.outcomes, edited, is_behind=is_behind, max_roots=max_roots)
-    # Without the run's policy, a command could lock the very version that the change bans.
-    options = replace(options, spares_other_roots=True)
-    for ban in comparison.missed_bans:
-        problems.append(replace(ban.problem, hint=complete_commands(ban.problem.hint, ban.lock_files, options)))
+    problems += dict.fromkeys(_report_missed_ban(ban, options) for ban in comparison.missed_bans)
     return sorted(problems, key=lambda problem: problem.severity is Severity.NOTE)
+
+
+def _report_missed_ban(ban: MissedBan, options: RepeatedOptions) -> Problem:
+    """Return one warning on the policy for all the roots that the ban misses."""
+    # Without the run's policy, a command could lock the very version that the change bans.
+    hint = complete_commands(ban.problem.hint, ban.lock_files, replace(options, spares_other_roots=True))
+    return Problem(
+        code=ban.problem.code,
+        severity=ban.problem.severity,
+        message=ban.problem.message,
+        hint=hint,
+        subject=ban.problem.subject,
+        path=ban.policy_path,
+        details=(f"in {ban.root_names}",),
+    )
 
 
 def describe_edit(edit: RuleEdit, base: str) -> Iterator[Problem]:

@@ -93,8 +93,11 @@ class MissedBan(Struct, frozen=True, kw_only=True):
     """A new ban that cannot be applied to some roots."""
 
     problem: Problem
+    """The warning that each of those roots will get."""
+    policy_path: str
     lock_files: tuple[str, ...]
-    """The report adds these and the run's options to the hint's command."""
+    root_names: str
+    """The roots of those lock files, as the report lists them."""
 
 
 class RuleComparison(Struct, frozen=True, kw_only=True):
