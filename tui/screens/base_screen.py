@@ -58,11 +58,6 @@ class BaseScreen(GuardedScreen[None]):
         for line in self.query_children(ActivityLine):
             line.show_waiting_dialog(is_waiting=is_waiting)
 
-    async def wait_for_typing(self) -> None:
-        """Wait while the user is in one of this screen's text fields. Check afterwards that a dialog still applies."""
-        if self.is_on_top:
-            await self.lockwarden.dialogs.wait_for_typing()
-
     def close_when_on_top(self, on_closed: Callable[[], object] | None = None) -> None:
         """Close the screen once its write has ended. By then, the user may have opened the help above it."""
 

@@ -16,7 +16,7 @@ from end_to_end.support.tui.writers import (
 from textual.events import AppBlur, Key, MouseDown, MouseUp
 from textual.widgets import Input
 
-from lockwarden.tui.answer_guard import PREVIEW_CANCELLED, TEXT_IGNORED
+from lockwarden.tui.answer_guard import TEXT_IGNORED
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.choice import QuitScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
@@ -27,7 +27,9 @@ from lockwarden.tui.screens.patterns import PatternsScreen
 from lockwarden.tui.screens.reason import ReasonScreen
 from lockwarden.tui.screens.version_picker import VersionPickerScreen
 from lockwarden.tui.screens.workers import is_in_worker
+from lockwarden.tui.waiting_dialogs import PREVIEW_CANCELLED
 from lockwarden.tui.widgets.activity_line import DIALOG_WAITS, ActivityLine
+from lockwarden.tui.widgets.notice import Notice
 
 
 async def drop_every_hash(d):
@@ -45,6 +47,30 @@ DIALOGS = {name: (writer.prepare, writer.steps, FileDiffScreen, "y") for name, w
 }
 
 
+def choose_steps_to_repeat(name):
+    """A cancelled preview leaves the user on the screen that it was requested from, with the same selection."""
+    _, steps, _, _ = DIALOGS[name]
+    first_repeated = {
+        "decisions": "w",
+        "conflict": "w",
+        "undo": "z",
+        "pin": "t",
+        "unpin": "T",
+        "deny a key": "X",
+        "approve a hash": "R",
+        "approve a mirror": "a",
+        "upgrade to a mirror's build": "a",
+        "lock modules": "A",
+        "pin modules": "P",
+    }
+    return steps[steps.index(first_repeated.get(name, steps[0])) :]
+
+
+def is_preview_cancelled(d):
+    messages = [notice.message for screen in d.app.screen_stack for notice in screen.query(Notice)]
+    return PREVIEW_CANCELLED in messages
+
+
 class Typist:
     """Types just before the app opens a dialog, as happens on a busy machine or a slow link."""
 
@@ -53,10 +79,10 @@ class Typist:
 
     def before(self, kind, act):
         push_screen = self._d.app.push_screen
-        seen = []  # A dialog that has waited is pushed again.
+        seen = []  # The user types only before the first dialog.
 
         def push(screen, *args, **options):
-            if isinstance(screen, kind) and screen not in seen:
+            if isinstance(screen, kind) and not seen:
                 seen.append(screen)
                 act()
             return push_screen(screen, *args, **options)
@@ -92,11 +118,14 @@ def test_only_a_deliberate_answer_writes(project, disk, monkeypatch, name, accid
         else:
             typist.type_ahead(kind, accident.removeprefix("early "))
         await take_steps(d, steps[-1:])
-        await d.until(lambda: d.shows(kind) or d.app.has_waiting_dialog)
-        if d.app.has_waiting_dialog:
+        await d.until(lambda: d.shows(kind) or is_preview_cancelled(d))
+        if not d.shows(kind):
             await hit(d, *"sentry")
             assert d.screen.focused.value == "sentry"
             await hit(d, "escape")
+            await d.settle()
+            assert not d.shows(kind)
+            await take_steps(d, choose_steps_to_repeat(name))
         await d.settle()
         assert d.shows(kind)
         assert disk.read() == before
@@ -261,61 +290,40 @@ def test_error_that_stops_the_quit_opens_unless_the_user_types_again(project, di
     clean(project)(scenario)
 
 
-@pytest.mark.parametrize(("key", "kind"), [("f", FileDiffScreen), ("u", VersionPickerScreen)])
-def test_dialog_opens_after_the_filter_that_was_typed_during_its_download(project, key, kind):
+def test_version_list_opens_after_the_filter_that_was_typed_during_its_download(project):
     async def scenario(d):
-        d.hit(key, "slash")
+        d.hit("u", "slash")
         await d.until_shown(DIALOG_WAITS)
         await hit(d, *"sentry", "enter")
-        await d.reach(kind)
+        await d.reach(VersionPickerScreen)
         assert d.state.filter.text == "sentry"
 
         await hit(d, "X", *"advisory")
         assert TEXT_IGNORED in d.text
         await hit(d, "down")
         assert TEXT_IGNORED not in d.text
-        assert d.shows(kind)
+        assert d.shows(VersionPickerScreen)
 
     planted(project)(scenario)
 
 
-async def leave_filter_for_waiting_fix(d):
-    d.hit("f", "slash")
-    await d.until_shown(DIALOG_WAITS)
-    await hit(d, "enter")
-    await d.reach(FileDiffScreen)
-
-
-@pytest.mark.parametrize(
-    ("reaction_seconds", "keys", "is_written"),
-    [
-        (3600, ["3", "y"], False),
-        (3600, ["j", "3", "y"], False),
-        (3600, ["j", "y"], True),
-        (3600, ["percent_sign", "y"], True),
-        (0, ["3", "y"], True),
-    ],
-)
-def test_quick_key_of_the_main_screen_cancels_a_preview_that_waited(project, reaction_seconds, keys, is_written):
+@pytest.mark.parametrize("keys", [["y"], ["down", "y"], ["j", "j", "y"], ["n", "y"], ["y", "y"]], ids=" ".join)
+@pytest.mark.parametrize("leaving", ["enter", "escape"])
+def test_copying_after_a_filter_does_not_confirm_the_fix_that_was_ready_meanwhile(project, disk, leaving, keys):
     async def scenario(d):
-        await leave_filter_for_waiting_fix(d)
-        d.app.reaction_seconds = reaction_seconds
+        before = disk.read()
+        d.hit("f", "slash")
+        await d.until(lambda: is_preview_cancelled(d))
+        await hit(d, "e")
+        assert not is_preview_cancelled(d)
+        assert not d.app.has_waiting_dialog
+
+        await hit(d, leaving)
+        await d.until(lambda: is_preview_cancelled(d))
         await hit(d, *keys)
         await d.settle()
         assert d.shows(ReviewScreen)
-        assert bool(d.app.written) == is_written
-
-    planted(project)(scenario)
-
-
-def test_key_that_cancels_a_preview_is_not_lost(project):
-    async def scenario(d):
-        await leave_filter_for_waiting_fix(d)
-        d.app.reaction_seconds = 3600
-        await hit(d, "slash")
-        await d.until_shown(PREVIEW_CANCELLED)
-        await hit(d, *"sentry")
-        assert d.state.filter.text == "sentry"
+        assert disk.read() == before
 
     planted(project)(scenario)
 
