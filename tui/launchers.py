@@ -12,6 +12,7 @@ from lockwarden.core.reports.export import export_review
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.printable import escape_controls
+from lockwarden.tui.answer_guard import AnswerGuard
 from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
@@ -24,8 +25,9 @@ NO_PROGRAMS = "cannot open an editor or a browser from a read-only or web sessio
 class Launcher:
     """Runs external programs and exports in background workers."""
 
-    def __init__(self, host: App[int], app: ReviewApp) -> None:
+    def __init__(self, host: App[int], app: ReviewApp, answer_guard: AnswerGuard) -> None:
         self._host, self._app = host, app
+        self._answer_guard = answer_guard
 
     def _start_worker(self, task: Callable[[], Coroutine[Any, Any, None]]) -> None:
         run_in_worker(self._host, task, group="outside")
@@ -50,6 +52,7 @@ class Launcher:
                 # An editor with its own window leaves keys unread. They must not answer a dialog that opened meanwhile.
                 if self._host.screen is not last_seen:
                     discard_unread_input()
+                self._answer_guard.forget_frame()
         except SuspendNotSupported:
             self._app.show_message("cannot open an editor because this terminal cannot suspend the TUI")
             return

@@ -1,5 +1,8 @@
 """A key means what was on the screen when it was pressed."""
 
+from contextlib import nullcontext
+from types import SimpleNamespace
+
 import pytest
 from end_to_end.support.tui.hint_following import confirm
 from end_to_end.support.tui.writers import (
@@ -13,6 +16,7 @@ from end_to_end.support.tui.writers import (
     settle,
     take_steps,
 )
+from msgspec.structs import replace
 from textual.events import AppBlur, Key, MouseDown, MouseUp
 from textual.widgets import Input
 
@@ -340,11 +344,27 @@ def test_preview_of_the_question_about_quitting_does_not_wait_for_the_filter(pro
     planted(project)(scenario)
 
 
-def test_preview_that_opened_behind_an_editor_must_be_drawn_again(project):
+def test_answer_counts_at_once_after_the_process_was_stopped(project):
     async def scenario(d):
         await preview(d, WRITERS["fix"])
-        typed_in_editor = Key("y", "y")
+        answer = Key("y", "y")
         d.app.app_resume_signal.publish(d.app)
+        d.app.post_message(answer)
+        await d.settle()
+        assert d.app.written
+
+    planted(project)(scenario)
+
+
+def test_preview_that_opened_behind_an_editor_must_be_drawn_again(project, monkeypatch):
+    async def scenario(d):
+        editor = SimpleNamespace(build_editor_command=lambda *_: ["edit"], run=lambda _: 0)
+        d.app.setup = replace(d.app.setup, programs=editor)
+        monkeypatch.setattr(d.app, "suspend", nullcontext)  # A headless app cannot suspend.
+        await preview(d, WRITERS["fix"])
+        typed_in_editor = Key("y", "y")
+        d.app.launcher.edit(next(iter(d.app.files.sessions)), 1)
+        await d.until(lambda: all(worker.is_finished for worker in d.app.workers if worker.group == "outside"))
         d.app.refresh(layout=True)
         d.app.post_message(typed_in_editor)
         await d.settle()
