@@ -294,9 +294,10 @@ def test_error_that_stops_the_quit_opens_unless_the_user_types_again(project, di
     clean(project)(scenario)
 
 
-def test_version_list_opens_after_the_filter_that_was_typed_during_its_download(project):
+def test_version_list_opens_after_the_filter_that_was_typed_during_its_download(project, monkeypatch):
     async def scenario(d):
-        d.hit("u", "slash")
+        Typist(d, monkeypatch).start_word(VersionPickerScreen)
+        d.hit("u")
         await d.until_shown(DIALOG_WAITS)
         await hit(d, *"sentry", "enter")
         await d.reach(VersionPickerScreen)
@@ -313,10 +314,11 @@ def test_version_list_opens_after_the_filter_that_was_typed_during_its_download(
 
 @pytest.mark.parametrize("keys", [["y"], ["down", "y"], ["j", "j", "y"], ["n", "y"], ["y", "y"]], ids=" ".join)
 @pytest.mark.parametrize("leaving", ["enter", "escape"])
-def test_copying_after_a_filter_does_not_confirm_the_fix_that_was_ready_meanwhile(project, disk, leaving, keys):
+def test_copying_after_a_filter_does_not_confirm_a_late_fix(project, disk, monkeypatch, leaving, keys):
     async def scenario(d):
         before = disk.read()
-        d.hit("f", "slash")
+        Typist(d, monkeypatch).start_word(FileDiffScreen)
+        d.hit("f")
         await d.until(lambda: is_preview_cancelled(d))
         await hit(d, "e")
         assert not is_preview_cancelled(d)
