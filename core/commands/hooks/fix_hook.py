@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
+from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -27,8 +28,11 @@ from lockwarden.core.commands.hooks.root_selection import (
     survey_commit,
 )
 from lockwarden.core.fix.model import FixedFile, FixResult
+from lockwarden.core.git.listing import list_tracked_paths
 from lockwarden.core.git.model import PushSides
+from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.changes.scope import Reason, decide_scope
 from lockwarden.core.review.exit_codes import ExitCode
@@ -135,6 +139,12 @@ class FixHook:
         missing = find_missing_lock_files(self._names, survey, finder, policy_base=policy_base)
         failing = tuple(root for root in missing if root.exit_code is not ExitCode.OK)
         return replace(build_empty_result(self._options, self._runtime), unlocked_roots=failing)
+
+    def filter_untracked(self, paths: Sequence[str]) -> list[str]:
+        """Return the paths that Git does not track."""
+        repository = self._finder.require_repository(Path(LOCK_FILE_NAME))
+        tracked = list_tracked_paths(repository.git)
+        return [path for path in paths if repository.to_git_path(resolve_parent(Path(path))) not in tracked]
 
 
 def _copy_entry_problems(file: FixedFile, compared: FileResult) -> FixedFile:
