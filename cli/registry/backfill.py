@@ -16,7 +16,14 @@ from lockwarden.cli.shared.cluster_options import parse_cluster_options
 from lockwarden.cli.shared.output import print_diagnostic, write_stdout
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.core.backfill.apply import apply_journal
-from lockwarden.core.backfill.journals import JournalWriter, clear_scratch, read_journals, reject_tracked_journal
+from lockwarden.core.backfill.journals import (
+    JournalWriter,
+    clear_scratch,
+    create_journal,
+    read_journals,
+    reject_tracked_journal,
+    require_journals,
+)
 from lockwarden.core.backfill.metadata_files import MetadataPath, find_metadata_files, read_metadata_bytes
 from lockwarden.core.backfill.runner import BackfillProgress, RunBudget
 from lockwarden.core.backfill.settings import WorkRuntime, WorkSettings
@@ -114,6 +121,9 @@ def run_backfill_command(directory: str, options: BackfillOptions) -> int:
     if not options.journal:
         reject_tracked_journal(Path(DEFAULT_JOURNAL), get_environ())
     journal = read_journals(options.journals)
+    # Only the `run` step creates a journal. Without that step, a missing one is a typo or a job's lost result.
+    if options.journal and "apply" in steps and "run" not in steps:
+        require_journals(options.journals)
     codes: list[ExitCode] = []
     unreadable: set[str] = set()
     if "plan" in steps or "run" in steps:
@@ -125,6 +135,9 @@ def run_backfill_command(directory: str, options: BackfillOptions) -> int:
             journal = read_journals(options.journals)
         elif "run" in steps and not options.dry_run:
             clear_scratch(options.journals[0])
+            # A later `apply` step needs the journal of every job, even of one that had nothing to download.
+            if options.journal:
+                create_journal(options.journals[0])
     if "apply" in steps:
         applied = apply_journal(
             files,

@@ -32,6 +32,23 @@ def read_journals(paths: Sequence[Path]) -> dict[str, JournalLine]:
     return merge_journals({str(path): read_journal(_read_bytes(path), str(path)) for path in paths})
 
 
+def require_journals(paths: Sequence[Path]) -> None:
+    """Raise InputError if a journal is missing."""
+    for path in paths:
+        if not path.is_file():
+            raise InputError(
+                f"backfill journal {path} not found",
+                hint="set `--journal` to a file written by `lockwarden registry backfill`",
+            )
+
+
+def create_journal(path: Path) -> None:
+    """Create an empty journal, unless the file exists. Raises InputError."""
+    if not path.exists():
+        with JournalWriter(path):
+            pass
+
+
 def clear_scratch(path: Path) -> None:
     """Remove the temporary downloads left by a killed run.
 
@@ -80,12 +97,7 @@ def read_journal_history(paths: Sequence[Path]) -> tuple[JournalLine, ...]:
 
     Raises MetadataError if journals are corrupt or conflict, and InputError if one is missing or unreadable.
     """
-    for path in paths:
-        if not path.is_file():
-            raise InputError(
-                f"backfill journal {path} not found",
-                hint="set `--journal` to a file written by `lockwarden registry backfill`",
-            )
+    require_journals(paths)
     lines = {str(path): read_journal(_read_bytes(path), str(path)) for path in paths}
     merge_journals(lines)
     return tuple(line for journal_lines in lines.values() for line in journal_lines)

@@ -259,6 +259,23 @@ def test_failures_are_classified_and_only_verified_values_written(
     assert backfilled.lockwarden.leftovers() == []
 
 
+def test_apply_rejects_a_missing_journal_but_not_that_of_an_idle_job(backfilled: RegistryRun) -> None:
+    backfilled.serve(Registry([target("one")]))
+    before = backfilled.files
+    backfilled.backfill("--step", "apply", expected=0)
+    backfilled.backfill("--step", "plan", "--journal", "first.jsonl", expected=0)
+    for number, name in enumerate(("first.jsonl", "second.jsonl"), start=1):
+        backfilled.backfill("--step", "run", "--shard", f"{number}/2", "--journal", name, expected=0)
+    apply = ("--step", "apply", "--journal", "first.jsonl", "--journal", "second.jsonl")
+
+    assert "lost.jsonl" in backfilled.backfill(*apply, "--journal", "lost.jsonl", expected=2).err
+    assert backfilled.files == before
+
+    backfilled.backfill(*apply, expected=0)
+    assert backfilled.files != before
+    assert backfilled.request_count == 1
+
+
 def test_limits_and_shards_split_work_and_journals_merge(
     backfilled: RegistryRun,
 ) -> None:
