@@ -11,7 +11,7 @@
 #   CHECK_ARGUMENTS   extra options for lockwarden check, one per line
 #   CHECK_SARIF       file for the SARIF report, or empty
 #   CHECK_ANNOTATIONS false turns the annotations off
-#   CHECK_MODULES     true checks the modules as well
+#   CHECK_MODULES     true checks the modules as well, and a word for "no" or an empty value does not
 #   CHECK_FAIL_OPEN   true lets an incomplete audit (exit code 3) pass
 #   CHECK_CACHE       directory with the restored hashes, or empty
 #   GITHUB_EVENT_PATH the event, whose pull request must be checked out
@@ -61,7 +61,17 @@ while IFS= read -r line; do
 done <<<"${CHECK_ARGUMENTS:-}"
 [ -z "${CHECK_BASE:-}" ] || arguments+=("--base=$CHECK_BASE")
 [ -z "${CHECK_POLICY:-}" ] || arguments+=("--policy=$CHECK_POLICY")
-[ "${CHECK_MODULES:-}" != true ] || arguments+=(--modules)
+code=0
+# Any other value may mean "yes", so a pass without the modules would claim too much.
+case ${CHECK_MODULES:-} in
+  true) arguments+=(--modules) ;;
+  "" | [Ff][Aa][Ll][Ss][Ee] | [Nn] | [Nn][Oo] | [Oo][Ff][Ff] | 0) ;;
+  *)
+    echo "error: the input modules is neither true nor false"
+    echo "hint: write \`modules: true\`, or remove the input"
+    code=2
+    ;;
+esac
 arguments+=("--report=markdown:${GITHUB_STEP_SUMMARY:-/dev/stderr}")
 if [ "${CHECK_ANNOTATIONS:-}" != false ]; then
   # TMPDIR may be in the checkout, where a pull request could supply its own workflow commands.
@@ -94,7 +104,6 @@ index=${GIT_CONFIG_COUNT:-0}
 [[ $index =~ ^[1-9][0-9]*$ ]] || index=0
 export "GIT_CONFIG_KEY_$index=safe.directory" "GIT_CONFIG_VALUE_$index=$(pwd -P)" GIT_CONFIG_COUNT=$((index + 1))
 
-code=0
 if [ -n "${GITHUB_EVENT_PATH:-}" ]; then
   "$HOME_OF_TOOL/bin/python" -I "$scripts/action_head.py" "$GITHUB_EVENT_PATH" "${paths[@]:-.}" || code=2
 fi

@@ -259,6 +259,18 @@ def test_hook_and_action_check_modules_when_enabled(change: PullRequest, runner:
     assert outputs == "exit-code=1\n"
 
 
+def test_action_rejects_a_modules_input_that_may_mean_yes(runner: Runner) -> None:
+    runner.installed()
+    for value in ("yes", "True", "on", "1"):
+        result = runner.run(CHECK_STEP, paths="infra", modules=value, fail_open="true")
+        assert result.returncode == 2
+        assert "modules: true" in result.stdout
+    assert set(runner.outputs.read_text().split()) == {"exit-code=2"}
+    for value in ("no", "", "False"):
+        result = runner.run(CHECK_STEP, paths="infra", modules=value)
+        assert result.returncode == 0, result.stdout
+
+
 def test_incomplete_check_fails_job_unless_fail_open(change: PullRequest, runner: Runner) -> None:
     change.write({"infra/main.tf": 'module "m" {\n  source = "git::https://ada:s3cret@example.test/m.git"\n}\n'})
     result, _, outputs = run(runner, arguments="--offline", base="HEAD")
