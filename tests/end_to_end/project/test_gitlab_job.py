@@ -1,13 +1,13 @@
 """Run the manual's GitLab job with gitlab-ci-local's shell executor, including its installation."""
 
 import re
-import shutil
 import subprocess
 
 import pytest
 import yaml
 from builders.ci_reports import read_code_quality
 from end_to_end.support.ci.ci_action import OFFLINE_PIP, ROOT
+from end_to_end.support.ci.recipe_machine import copy_source
 from end_to_end.support.repositories.fix_project import LOCK_FILE, PLANTED_H1, Project
 from fakes.git_commands import git, prepare_repository
 
@@ -40,10 +40,7 @@ init:
 def recipe(tmp_path_factory: pytest.TempPathFactory) -> str:
     """The recipe, with its placeholders pointing to a commit of the code under test."""
     source = tmp_path_factory.mktemp("source") / "lockwarden"
-    for name in ("cli", "core", "demo", "docs", "requirements", "src", "tui"):
-        shutil.copytree(ROOT / name, source / name, symlinks=True, ignore=shutil.ignore_patterns("__pycache__"))
-    for name in ("LICENSE", "README.md", "pyproject.toml"):
-        shutil.copy(ROOT / name, source)
+    copy_source(source)
     prepare_repository(source)
     git(source, "add", ".")
     git(source, "commit", "--message=Release")

@@ -99,13 +99,6 @@ def test_install_commands_run_python_in_isolated_mode() -> None:
     assert [line for line in commands if not re.search(r" -I (?:-m|-c) ", line) and "$(SITE)" not in line] == []
 
 
-def test_xargs_examples_end_options_before_paths() -> None:
-    text = "\n".join(file.read_text(encoding="utf-8") for file in (ROOT / "README.md", *(ROOT / "docs").glob("*.md")))
-    examples = re.findall(r"xargs .*", text)
-    assert examples
-    assert all(re.fullmatch(r"xargs -0 .* --", example) for example in examples)
-
-
 def test_actions_are_pinned_by_commit() -> None:
     workflows = [ROOT / "action.yml", *(ROOT / ".github").rglob("*.yml"), *(ROOT / ".github").rglob("*.yaml")]
     actions = [action for file in workflows for action in re.findall(r"uses: *(\S+)", file.read_text(encoding="utf-8"))]

@@ -32,7 +32,7 @@ LOCKED: Final = ("acme/widget", "acme/gauge")
 """One healthy demo provider and one with planted hashes."""
 _EDIT: Final = "# Add to "
 _BLOCK: Final = re.compile(r"^( *)```(?:console|sh|hcl)\n(?P<lines>.*?)^ *```", re.DOTALL | re.MULTILINE)
-_INVOCATION: Final = re.compile(r"(?:^|xargs -0 (?:-r )?|-m )lockwarden(?:\.cli)?\b(?P<rest>.*)")
+_INVOCATION: Final = re.compile(r"(?:^|-m )lockwarden(?:\.cli)?\b(?P<rest>.*)")
 
 
 class Example(NamedTuple):
