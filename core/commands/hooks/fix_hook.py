@@ -140,11 +140,11 @@ class FixHook:
         failing = tuple(root for root in missing if root.exit_code is not ExitCode.OK)
         return replace(build_empty_result(self._options, self._runtime), unlocked_roots=failing)
 
-    def filter_untracked(self, paths: Sequence[str]) -> list[str]:
-        """Return the paths that Git does not track."""
+    def tracks_all(self, paths: Sequence[str]) -> bool:
+        """Return whether Git tracks each of these files."""
         repository = self._finder.require_repository(Path(LOCK_FILE_NAME))
         tracked = list_tracked_paths(repository.git)
-        return [path for path in paths if repository.to_git_path(resolve_parent(Path(path))) not in tracked]
+        return all(repository.to_git_path(resolve_parent(Path(path))) in tracked for path in paths)
 
 
 def _copy_entry_problems(file: FixedFile, compared: FileResult) -> FixedFile:
