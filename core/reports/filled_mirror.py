@@ -6,7 +6,7 @@ from typing import Literal
 
 from msgspec import Struct
 
-from lockwarden.core.reports.mirror_platforms import MissingRelease, PlatformStatus, list_unlocked_paths
+from lockwarden.core.reports.mirror_platforms import LockedUse, PlatformStatus, list_unlocked_paths
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import SourceJson, ToolJson, encode_hash
 from lockwarden.core.reports.model.result import RunResult
@@ -38,9 +38,9 @@ class MirroredPackage(Struct, frozen=True, kw_only=True):
     reason: str = ""
     """Why the package was not copied or verified."""
     is_kept: bool = False
-    """Whether the package was skipped, but the mirror already has an archive that matches the lock file."""
+    """Whether the package could not be checked, but the mirror already has an archive that matches the lock file."""
     path: str = ""
-    """This and the remaining fields are set only if the package is in the mirror."""
+    """This and the remaining fields are set only if the mirror has the verified package."""
     size: int = 0
     h1: Hash | None = None
     zh: Hash | None = None
@@ -58,10 +58,15 @@ class FilledMirror(Struct, frozen=True, kw_only=True):
 
     @property
     def installable_platforms(self) -> tuple[Platform, ...]:
-        """The platforms on which every root can install its providers from the mirror."""
+        """The platforms on which every root can install its providers from the mirror, and no package has failed."""
         if list_unlocked_paths(self.run):
             return ()
-        return tuple(status.platform for status in self.platforms if not status.missing)
+        return tuple(status.platform for status in self.platforms if not status.missing and not status.failed)
+
+    @property
+    def has_failed_packages(self) -> bool:
+        """Whether `init` can install a package that did not pass."""
+        return any(status.failed for status in self.platforms)
 
     @property
     def size(self) -> int:
@@ -98,6 +103,7 @@ def summarize_mirror(mirror: FilledMirror) -> Iterator[str]:
     size = f" Total size: {format_size(mirror.size)}."
     if mirror.kept_count:
         totals.append(f"{format_count(mirror.kept_count, 'package')} kept unverified")
+    if mirror.kept_count or mirror.has_failed_packages:
         size = ""  # It would leave out those packages.
     note = " Nothing was written (dry run)." if mirror.dry_run else ""
     yield f"{mirror.output}: {', '.join(totals) or 'no packages'}.{size}{note}"
@@ -108,7 +114,7 @@ def _format_total(packages: Iterable[MirroredPackage]) -> str:
 
 
 def summarize_platforms(mirror: FilledMirror) -> Iterator[str]:
-    """Yield unescaped lines: what each platform lacks, then the platforms on which the mirror is complete."""
+    """Yield unescaped lines: what each platform lacks, where the mirror is complete, and what it should not have."""
     for status in mirror.platforms:
         if status.missing:
             releases = summarize_names(map(_describe_missing, status.missing), _MAX_EXAMPLES)
@@ -124,16 +130,40 @@ def summarize_platforms(mirror: FilledMirror) -> Iterator[str]:
             f"Not checked: whether modules or files that were not read require more providers ({paths}). "
             "Run `lockwarden check --fetch-modules`."
         )
+    yield from _describe_complete_platforms(mirror)
+    yield from _describe_failed_packages(mirror)
 
-    can_install = "would be able to install" if mirror.dry_run else "can install"
-    if platforms := mirror.installable_platforms:
+
+def _describe_complete_platforms(mirror: FilledMirror) -> Iterator[str]:
+    can_install, is_missing = "can install", "is missing"
+    if mirror.dry_run:
+        can_install, is_missing = "would be able to install", "would be missing"
+    platforms = summarize_names(mirror.installable_platforms, None)
+    if not platforms:
+        # A root can install a package that has failed, so this sentence would be false beside one.
+        if not mirror.has_failed_packages:
+            yield f"There is no platform on which every checked root {can_install} its providers from the mirror."
+    elif mirror.run.exit_code in {ExitCode.OK, ExitCode.INCOMPLETE}:
         providers = "its locked providers" if mirror.partly_read else "its providers"
-        yield f"Every checked root {can_install} {providers} from the mirror on {summarize_names(platforms, None)}."
+        yield f"Every checked root {can_install} {providers} from the mirror on {platforms}."
     else:
-        yield f"There is no platform on which every checked root {can_install} its providers from the mirror."
+        # A failed report must not end like one that has passed.
+        yield f"The run failed, although no locked package {is_missing} for {platforms}."
 
 
-def _describe_missing(release: MissingRelease) -> str:
+def _describe_failed_packages(mirror: FilledMirror) -> Iterator[str]:
+    platforms: defaultdict[LockedUse, list[Platform]] = defaultdict(list)
+    for status in mirror.platforms:
+        for release in status.failed:
+            platforms[release].append(status.platform)
+    for release, names in platforms.items():
+        yield (
+            f"Still in the mirror: {release.provider} {release.version} for {summarize_names(names, None)}. "
+            f"It did not pass in {summarize_names(release.paths, 1)}, but `init` can install it."
+        )
+
+
+def _describe_missing(release: LockedUse) -> str:
     return f"{release.provider} {release.version} ({summarize_names(release.paths, 1)})"
 
 
@@ -153,7 +183,7 @@ class MirroredPackageJson(Struct, frozen=True, kw_only=True):
     path: str | None
     """The archive in the mirror. Null unless the mirror has the verified package, as are `h1` and `zh`."""
     size: int
-    """The archive's size in bytes, or 0 if the package is not in the mirror."""
+    """The archive's size in bytes, or 0 unless the mirror has the verified package."""
     h1: str | None
     zh: str | None
 
@@ -182,6 +212,16 @@ class MissingPackageJson(Struct, frozen=True, kw_only=True):
     """The lock files."""
 
 
+class FailedPackageJson(Struct, frozen=True, kw_only=True):
+    """A package in the mirror that did not pass for some lock files, although `init` installs it for them."""
+
+    provider: str
+    version: str
+    platform: str
+    paths: list[str]
+    """The lock files."""
+
+
 class MirrorJson(Struct, frozen=True, kw_only=True):
     """Output of `lockwarden fill-mirror --format json`."""
 
@@ -192,15 +232,20 @@ class MirrorJson(Struct, frozen=True, kw_only=True):
     dry_run: bool
     """If true, nothing was written, and the other fields are a preview."""
     size: int
-    """The bytes of all listed packages that are in the mirror."""
+    """The bytes of all listed packages that are in the mirror and were verified."""
     copied_size: int
     """The bytes of the packages that were copied or replaced."""
     sources: list[SourceJson]
     packages: list[MirroredPackageJson]
     installable_platforms: list[str]
-    """The platforms on which every root can install from the mirror. Empty if a known requirement is not locked."""
+    """The platforms on which every root can install from the mirror. Empty if a known requirement is not locked.
+
+    A platform with a package in `still_in_mirror` is left out.
+    """
     missing: list[MissingPackageJson]
     """The packages that are missing for the other platforms."""
+    still_in_mirror: list[FailedPackageJson] = []
+    """The packages that did not pass, as after a ban, but that `init` can install from the mirror."""
     partly_read: list[str]
     """The lock files whose roots may require more providers, for example through a remote module."""
     findings: list[MirrorFindingJson]
@@ -244,6 +289,16 @@ def render_mirror_json(mirror: FilledMirror, *, version: str) -> str:
         for status in mirror.platforms
         for release in status.missing
     ]
+    failed = [
+        FailedPackageJson(
+            provider=str(release.provider),
+            version=str(release.version),
+            platform=str(status.platform),
+            paths=list(release.paths),
+        )
+        for status in mirror.platforms
+        for release in status.failed
+    ]
     return format_json(
         MirrorJson(
             exit_code=mirror.run.exit_code,
@@ -255,6 +310,7 @@ def render_mirror_json(mirror: FilledMirror, *, version: str) -> str:
             packages=packages,
             installable_platforms=list(map(str, mirror.installable_platforms)),
             missing=missing,
+            still_in_mirror=failed,
             partly_read=list(mirror.partly_read),
             findings=findings,
             tool=ToolJson(version=version),

@@ -1,23 +1,33 @@
 """Find the platforms on which the roots can install from a filled mirror, and what the other platforms lack."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from msgspec import Struct
 
+from lockwarden.core.evidence.source_answers import PackageFacts
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.review.mirrors.installation import is_accepted_by_init
 from lockwarden.core.review.mirrors.roots import lacks_requirement
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
+from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.core.values.platforms import by_popularity
 
-MirroredHashes = Mapping[tuple[ProviderAddress, Version, Platform], frozenset[Hash]]
-"""The hashes of each package in the mirror that was verified, or that is locked and could not be checked."""
+PackageKey = tuple[ProviderAddress, Version, Platform]
 
 
-class MissingRelease(Struct, frozen=True, kw_only=True):
-    """A release for which the mirror has no package that these lock files accept."""
+class MirrorContents(Struct, frozen=True, kw_only=True):
+    """What a mirror has of the locked releases, after it was filled."""
+
+    usable: Mapping[PackageKey, Sequence[PackageFacts]]
+    """Every copy of each package that was verified, or that is locked and could not be checked."""
+    failed: Mapping[PackageKey, Collection[str]]
+    """The lock files for which a package did not pass, although `init` installs it."""
+
+
+class LockedUse(Struct, frozen=True, kw_only=True):
+    """A release, and some of the lock files that have it."""
 
     provider: ProviderAddress
     version: Version
@@ -26,32 +36,41 @@ class MissingRelease(Struct, frozen=True, kw_only=True):
 
 class PlatformStatus(Struct, frozen=True, kw_only=True):
     platform: Platform
-    missing: tuple[MissingRelease, ...]
+    missing: tuple[LockedUse, ...]
+    """The mirror has no package that these lock files accept."""
+    failed: tuple[LockedUse, ...]
+    """The mirror has a package that these lock files accept, but it did not pass."""
 
 
 def check_platforms(
-    reviews: Sequence[Review], platforms: Iterable[Platform], mirrored: MirroredHashes
+    reviews: Sequence[Review], platforms: Iterable[Platform], contents: MirrorContents
 ) -> Iterator[PlatformStatus]:
     """Compare every entry with the mirror. An entry can accept a package that was copied for another lock file."""
     for platform in sorted(platforms, key=by_popularity):
-        paths: defaultdict[tuple[ProviderAddress, Version], list[str]] = defaultdict(list)
+        missing, failed = [], []
         for review in reviews:
+            path = review.lock_file.path
             for entry in review.lock_file.entries:
-                if not _can_install(entry, platform, mirrored):
-                    paths[entry.address, entry.version].append(review.lock_file.path)
-        missing = (
-            MissingRelease(provider=address, version=version, paths=tuple(names))
-            for (address, version), names in paths.items()
-        )
-        yield PlatformStatus(platform=platform, missing=tuple(missing))
+                key = entry.address, entry.version, platform
+                if path in contents.failed.get(key, ()):
+                    failed.append((entry, path))
+                elif not _can_install(entry, contents.usable.get(key, ())):
+                    missing.append((entry, path))
+        yield PlatformStatus(platform=platform, missing=_group_by_release(missing), failed=_group_by_release(failed))
 
 
-def _can_install(entry: LockedProvider, platform: Platform, mirrored: MirroredHashes) -> bool:
-    hashes = mirrored.get((entry.address, entry.version, platform))
-    if hashes is None:
-        return False
-    # `init` accepts any package for an entry without hashes.
-    return not entry.hash_set or not entry.hash_set.isdisjoint(hashes)
+def _can_install(entry: LockedProvider, copies: Sequence[PackageFacts]) -> bool:
+    # A server offers the archive, but `init` prefers an unpacked copy in a directory. The mirror must work as both.
+    return bool(copies) and all(is_accepted_by_init(entry, copy) for copy in copies)
+
+
+def _group_by_release(entries: Iterable[tuple[LockedProvider, str]]) -> tuple[LockedUse, ...]:
+    paths: defaultdict[tuple[ProviderAddress, Version], list[str]] = defaultdict(list)
+    for entry, path in entries:
+        paths[entry.address, entry.version].append(path)
+    return tuple(
+        LockedUse(provider=address, version=version, paths=tuple(names)) for (address, version), names in paths.items()
+    )
 
 
 def list_unlocked_paths(run: RunResult) -> tuple[str, ...]:

@@ -69,8 +69,7 @@ def select_packages(
     platforms = list_required_platforms(review, provider, named, all_platforms=all_platforms)
     ordered = sorted(platforms, key=by_popularity)
     if blocker := find_release_blocker(review, provider):
-        reason = f"the release did not pass ({blocker.code})"
-        return tuple(Selection(platform=platform, reason=reason) for platform in ordered)
+        return tuple(Selection(platform=platform, reason=describe_blocker(blocker)) for platform in ordered)
     return tuple(_select_package(review, provider, audit, platform) for platform in ordered)
 
 
@@ -115,13 +114,21 @@ def _may_serve(result: SourceResult, platform: Platform) -> bool:
 
 def find_release_blocker(review: Review, provider: ProviderReview) -> Problem | None:
     """Return a problem that keeps every package of the release out of the mirror."""
-    for problem in (*review.context.problems, *provider.problems):
-        fails_release = problem.severity is Severity.ERROR and problem.code not in _PACKAGE_ERRORS
-        # A requirement that could not be checked has not been met.
-        is_unchecked = problem.code.is_incomplete
-        if fails_release or is_unchecked:
-            return problem
-    return None
+    if errors := list_release_errors(review, provider):
+        return errors[0]
+    # A requirement that could not be checked has not been met.
+    problems = (*review.context.problems, *provider.problems)
+    return next((problem for problem in problems if problem.code.is_incomplete), None)
+
+
+def list_release_errors(review: Review, provider: ProviderReview) -> list[Problem]:
+    """Return the errors that are not about one package, such as a ban."""
+    errors = (item for item in (*review.context.problems, *provider.problems) if item.severity is Severity.ERROR)
+    return [error for error in errors if error.code not in _PACKAGE_ERRORS]
+
+
+def describe_blocker(blocker: Problem) -> str:
+    return f"the release did not pass ({blocker.code})"
 
 
 def _select_package(review: Review, provider: ProviderReview, audit: Audit, platform: Platform) -> Selection:

@@ -49,6 +49,16 @@ def list_findings(report) -> list[tuple[str, str]]:
     return sorted((finding["code"], finding["severity"]) for finding in report["findings"])
 
 
+def list_failed(report) -> dict[str, list[str]]:
+    return {item["platform"]: item["paths"] for item in report["still_in_mirror"]}
+
+
+def read_text_report(project: Project, mirror: Path, *arguments: str, expected: int = 1) -> str:
+    return project.lockwarden.run(
+        "fill-mirror", "-o", mirror, *arguments, folder=project.directory, expected=expected
+    ).out
+
+
 def fill(project: Project, mirror: Path, *arguments: str, expected: int = 0):
     """Run the command, and return each platform's status and the codes of the errors."""
     report = run_for_report(project, mirror, *arguments, expected=expected)
@@ -345,7 +355,8 @@ class TestUnselectedPackages:
         rebuilt = project.releases["windows replaced"].packages[WINDOWS]
         archive(mirror, WINDOWS).write_bytes(rebuilt.archive)
         project.write({f"other/{LOCK_FILE}": drop_zh(project.render("old", rebuilt.h1))})
-        assert fill(project, mirror, "-r", expected=1) == (both("present"), {"unexplained"})
+        assert fill(project, mirror, "-r", expected=1) == (both("present") | {WINDOWS: "skipped"}, {"unexplained"})
+        assert list_failed(run_for_report(project, mirror, "-r", expected=1)) == {WINDOWS: [f"other/{LOCK_FILE}"]}
 
     def test_release_that_fails_the_policy_is_not_compared(self, project: Project, mirror: Path) -> None:
         project.lock_file.write_text(drop_zh(project.render("old", platforms=[LINUX])))
@@ -360,6 +371,76 @@ class TestUnselectedPackages:
         archive(mirror, "plan9_arm").write_bytes(published(project, WINDOWS, "windows replaced"))
         statuses, errors = fill(project, mirror, expected=1)
         assert (statuses, errors) == (both("present") | {WINDOWS: "conflict", "plan9_arm": "conflict"}, {"other-bytes"})
+
+
+class TestPackagesThatDidNotPass:
+    BAN = render_rule("deny", 'versions = "1.0.0"', 'reason = "advisory"')
+
+    @pytest.fixture(autouse=True)
+    def _fill(self, project: Project, mirror: Path) -> None:
+        fill(project, mirror)
+
+    def test_banned_package_is_missing_only_if_it_is_gone(self, project: Project, mirror: Path) -> None:
+        project.write({".lockwarden.hcl": self.BAN})
+        archive(mirror, DARWIN).unlink()
+        report = run_for_report(project, mirror, expected=1)
+        assert (list_failed(report), report["installable_platforms"]) == ({LINUX: [LOCK_FILE]}, [])
+        assert [item["platform"] for item in report["missing"]] == [DARWIN]
+        assert all("version-denied" in package["reason"] for package in report["packages"])
+
+        output = read_text_report(project, mirror)
+        assert output.splitlines()[-1].startswith(f"Still in the mirror: {ADDRESS} 1.0.0 for {LINUX}.")
+        assert not any(claim in output for claim in ("checked root", "kept unverified", "Total size"))
+
+    def test_unpacked_copy_and_unselected_platform(self, project: Project, mirror: Path) -> None:
+        project.write({".lockwarden.hcl": self.BAN})
+        archive(mirror, LINUX).unlink()
+        project.copy_package("old", mirror, LINUX, is_unpacked=True)
+        project.copy_package("old", mirror, WINDOWS)
+        assert list(list_failed(run_for_report(project, mirror, expected=1))) == [LINUX, DARWIN, WINDOWS]
+
+    @pytest.mark.parametrize("options", [(), ("--offline", "--no-cache")], ids=["online", "outage"])
+    def test_ban_in_only_one_root(self, project: Project, mirror: Path, options) -> None:
+        project.write({f"strict/{LOCK_FILE}": project.render("old"), "strict/.lockwarden.hcl": self.BAN})
+        report = run_for_report(project, mirror, "-r", *options, expected=1)
+        assert list_failed(report) == {platform: [f"strict/{LOCK_FILE}"] for platform in (LINUX, DARWIN)}
+        assert (report["installable_platforms"], report["missing"]) == ([], [])
+        assert "kept unverified" not in read_text_report(project, mirror, "-r", *options)
+
+    def test_tampered_package_that_is_locked(self, project: Project, mirror: Path) -> None:
+        project.copy_package("linux replaced", mirror)
+        project.lock_file.write_text(project.render("old", project.releases["linux replaced"].packages[LINUX].h1))
+        report = run_for_report(project, mirror, expected=1)
+        assert (list_failed(report), report["installable_platforms"]) == ({LINUX: [LOCK_FILE]}, [DARWIN])
+        assert archive(mirror, LINUX).name in report["packages"][0]["reason"]
+
+    def test_tampered_package_that_init_rejects_is_missing(self, project: Project, mirror: Path) -> None:
+        project.copy_package("linux replaced", mirror, is_unpacked=True)
+        report = run_for_report(project, mirror, expected=1)
+        assert (list_failed(report), [item["platform"] for item in report["missing"]]) == ({}, [LINUX])
+
+    @pytest.mark.parametrize("platform", [LINUX, WINDOWS], ids=["selected", "unselected"])
+    def test_unpacked_build_that_init_does_not_verify(self, project: Project, mirror: Path, platform: str) -> None:
+        project.lock_file.write_text(project.render("old", platforms=[]))
+        project.copy_package("all replaced", mirror, platform, is_unpacked=True)
+        assert list(list_failed(run_for_report(project, mirror, expected=1))) == [platform]
+
+    def test_failed_report_never_says_that_every_root_can_install(self, project: Project, mirror: Path) -> None:
+        assert "Every checked root" in read_text_report(project, mirror, expected=0)
+        project.lock_file.write_text(project.render("old", PLANTED_H1))
+        assert "checked root" not in read_text_report(project, mirror)
+        report = run_for_report(project, mirror, expected=1)
+        assert (list_failed(report), report["installable_platforms"]) == ({}, [LINUX, DARWIN])
+
+
+@pytest.mark.parametrize(
+    ("with_h1", "installable"), [([DARWIN], [DARWIN]), ([LINUX, DARWIN], [LINUX, DARWIN]), ([], [LINUX, DARWIN])]
+)
+def test_unpacked_copy_needs_its_h1_if_any_is_locked(project: Project, mirror: Path, with_h1, installable) -> None:
+    project.lock_file.write_text(project.render("old", platforms=with_h1))
+    project.copy_package("old", mirror, is_unpacked=True)
+    report = run_for_report(project, mirror, "--platform", LINUX, "--platform", DARWIN)
+    assert report["installable_platforms"] == installable
 
 
 def test_outage_is_incomplete(project: Project, mirror: Path) -> None:
