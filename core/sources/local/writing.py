@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any, Final
+from urllib.parse import unquote
 
 from lockwarden.core.cache.package_files import READ_SIZE, OpenFile
 from lockwarden.core.evidence.source_answers import PackageFacts
@@ -24,6 +25,7 @@ from lockwarden.core.values.json_depth import check_json_depth
 
 _INDEX: Final = "index.json"
 _MAX_INDEX_SIZE: Final = 16 * 1024 * 1024
+_ABSOLUTE_URL: Final = re.compile(r"https?://|/")
 _SAFE_PLATFORM: Final = re.compile(r"[a-z0-9]+_[a-z0-9]+")
 _STAGED_FILE: Final = re.compile(r".+\.(zip|json)\.[0-9a-f]{16}\.tmp")
 """The names that `stage_file` gives to temporary files."""
@@ -104,8 +106,11 @@ class MirroredProvider:
         self._write_index(listing, document)
 
         index = _read_index(self.directory / _INDEX, "versions")
-        for name in self._list_version_files():  # This also restores the entries of a damaged index.
-            index["versions"].setdefault(name, {})
+        is_lost = not index["versions"]
+        index["versions"].setdefault(str(version), {})
+        for name in self._list_version_files():
+            if name not in index["versions"] and self._may_restore(name, is_index_lost=is_lost):
+                index["versions"][name] = {}
         self._write_index(self.directory / _INDEX, index)
 
     def _list_version_files(self) -> Iterator[str]:
@@ -113,6 +118,29 @@ class MirroredProvider:
             with suppress(InvalidVersionError):
                 Version.parse(path.stem)
                 yield path.stem
+
+    def _may_restore(self, version: str, *, is_index_lost: bool) -> bool:
+        """Return whether to list a version that has a `VERSION.json`, but is not in `index.json`.
+
+        The index may have been damaged or overwritten. But the version may also have been deleted, except for that
+        file. `init -upgrade` would then select it and fail.
+        """
+        try:
+            archives = _read_index(self.directory / f"{version}.json", "archives")["archives"]
+        except OSError:
+            return False
+        urls = [entry["url"] for entry in archives.values() if isinstance(entry.get("url"), str)]
+        if is_index_lost:
+            # Nothing shows that the version was removed on purpose, and some root may need what is left of it.
+            return any(_ABSOLUTE_URL.match(url) or self._has_archive(url) for url in urls)
+        return bool(urls) and all(map(self._has_archive, urls))
+
+    def _has_archive(self, url: str) -> bool:
+        """An absolute URL can also lead to this directory, so look for its file name here."""
+        path = url
+        if _ABSOLUTE_URL.match(url):
+            path = url.rpartition("/")[2]
+        return os.path.isfile(self.directory / unquote(path))  # noqa: PTH113 - `Path.is_file` raises for a long name
 
     def _write_index(self, path: Path, document: dict[str, Any]) -> None:
         data = json.dumps(document, indent=2, sort_keys=True).encode()
