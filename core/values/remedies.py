@@ -194,6 +194,13 @@ class FillMirror(Remedy, frozen=True):
             output=output,
         )
 
+    def offer_for_server(self) -> str:
+        """A new directory's indexes list only its own versions, so uploading it would break the other roots."""
+        return self.offer() + (
+            f" and publish {self.directory} on the mirror. That directory must hold the whole mirror, or its "
+            "index.json files will hide the other versions"
+        )
+
 
 def suggest_unhiding(address: ProviderAddress, mirrors: Iterable[str]) -> str:
     """Explain that directories such as `~/.terraform.d/plugins` replace the registry for the providers in them."""

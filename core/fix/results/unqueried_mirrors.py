@@ -60,4 +60,4 @@ def _suggest_next_step(fix: EntryFix, mirror: SourceSpec, approvals: Approvals) 
 def _suggest_copying(mirror: SourceSpec) -> str:
     if mirror.kind is SourceKind.FILESYSTEM_MIRROR:
         return FillMirror(mirror.location).offer()
-    return FillMirror().offer() + " and publish that directory on the mirror"
+    return FillMirror().offer_for_server()

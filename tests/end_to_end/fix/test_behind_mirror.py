@@ -51,6 +51,7 @@ def test_missing_version_is_an_error_on_a_required_platform(two_roots: Team, fal
     output = two_roots.review(expected=exit_code).out
     assert list_codes(output) == ["install-fails"]
     assert [command[0] for command in list_commands(output)] == ["fill-mirror"]
+    assert "must hold the whole mirror" in output
     # A team that fills its mirror after the merge checks against the origin registry.
     assert list_codes(two_roots.review("--source=direct").out) == []
 
