@@ -52,6 +52,7 @@ def summarize_edits(result: FixResult, *, is_dry_run: bool, is_limited_to_provid
         beyond_level=dict(beyond_level),
         entries=tuple(edit for file in result.changed for edit in _list_entry_edits(file)),
         is_dry_run=is_dry_run,
+        created_from_modules=tuple(file.result.path for file in result.files if file.is_created_from_module),
         is_limited_to_providers=is_limited_to_providers,
         holds=tuple(hold for file in result.files for hold in file.holds),
         remarks=remarks,

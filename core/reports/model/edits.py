@@ -175,6 +175,8 @@ class Edits(Struct, frozen=True, kw_only=True):
     """The lock files that were written, or that a dry run would write."""
     entries: tuple[EntryEdit, ...]
     is_dry_run: bool
+    created_from_modules: tuple[str, ...] = ()
+    """The new lock files that start as a copy of a source module's. `entries` has only the changes to that copy."""
     is_limited_to_providers: bool = False
     """Whether the run left out the providers that the user did not name."""
     upgrades_all: bool = False

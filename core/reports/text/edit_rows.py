@@ -60,7 +60,7 @@ class EditRows:
         items += map(Item, offer_editing(self._edits, self._result.options))
         if counted:
             items.append(Item(_describe_counted(counted)))
-        items += map(Item, (*self._describe_reformatted(), *self._edits.remarks, *self._count_unchanged()))
+        items += map(Item, (*self._describe_whole_files(), *self._edits.remarks, *self._count_unchanged()))
         return Section("", tuple(items))
 
     def list_warnings(self) -> Iterator[ReportDiagnostic]:
@@ -175,9 +175,13 @@ class EditRows:
     def _describe_holds(self, holds: Sequence[Hold]) -> str:
         return describe_holds(holds, verbose=self._verbose)
 
-    def _describe_reformatted(self) -> Iterator[str]:
-        edited = {edit.path for edit in self._edits.entries}
-        if paths := [file.path for file in self._edits.files if file.path not in edited]:
+    def _describe_whole_files(self) -> Iterator[str]:
+        """Describe the changes that no release's row shows."""
+        created = self._edits.created_from_modules
+        if created:
+            yield f"Created from the lock file of the unit's source module{self._name_roots(created)}"
+        described = {*created, *(edit.path for edit in self._edits.entries)}
+        if paths := [file.path for file in self._edits.files if file.path not in described]:
             yield f"Reformatted, with the same versions and hashes{self._name_roots(paths)}"
 
     def _count_unchanged(self) -> Iterator[str]:

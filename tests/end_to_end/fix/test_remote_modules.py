@@ -94,8 +94,10 @@ def test_unit_starts_from_the_lock_file_of_its_remote_source(project: Project, t
     files = {"main.tf": require_widget(), LOCK_FILE: project.render("old")}
     project.publish("old", "new", sites=[build_module_site({"1.0.0": files}, tmp_path / "locked")])
     project.write({"unit/terragrunt.hcl": f'terraform {{\n  source = "{GIT_MODULE}?ref=v1.0.0"\n}}\n'})
-    project.run("fix", "-r")
+    output = project.run("fix", "-r").out
     assert project.read_lock("unit") == project.render("old")
+    assert "Created from the lock file of the unit's source module (unit)" in output
+    assert "Reformatted" not in output
 
 
 def test_module_cannot_read_outside_its_package(project: Project) -> None:

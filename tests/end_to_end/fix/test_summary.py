@@ -11,6 +11,13 @@ def test_reformatted_files_share_one_line(project: Project) -> None:
     assert project.read_lock("a") == project.render("old", constraints=">= 1.0.0")
 
 
+def test_only_a_copied_lock_file_is_attributed_to_a_module(project: Project) -> None:
+    project.write({"new/main.tf": require_widget()})
+    project.require(">= 1.0")
+    assert "Created from" not in project.run("fix", ".", "new").out
+    assert project.read_lock("new")
+
+
 def test_restored_hashes_are_not_reported_as_removed(project: Project) -> None:
     project.publish("old", "new")
     project.commit()
