@@ -194,7 +194,7 @@ class FillMirror(Remedy, frozen=True):
             output=output,
         )
 
-    def offer_for_server(self) -> str:
+    def offer_for_server(self) -> Hint:
         """A new directory's indexes list only its own versions, so uploading it would break the other roots."""
         return self.offer() + (
             f" and publish {self.directory} on the mirror. That directory must hold the whole mirror, or its "
