@@ -18,7 +18,7 @@ PackageKey = tuple[ProviderAddress, Version, Platform]
 
 
 class MirrorContents(Struct, frozen=True, kw_only=True):
-    """What a mirror has of the locked releases, after it was filled."""
+    """The packages of the locked releases in a filled mirror."""
 
     usable: Mapping[PackageKey, Sequence[PackageFacts]]
     """Every copy of each package that was verified, or that is locked and could not be checked."""

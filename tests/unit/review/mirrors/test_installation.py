@@ -12,7 +12,7 @@ from lockwarden.core.review.mirrors.installation import has_package_failed, is_a
 from lockwarden.core.review.mirrors.selection import find_release_blocker
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import ClientSettings, ProblemCode, Severity
+from lockwarden.core.values import ClientSettings, Hash, ProblemCode, Severity
 
 LINUX, MAC = "linux_amd64", "darwin_arm64"
 ADDRESS = "registry.opentofu.org/acme/widget"
@@ -21,6 +21,7 @@ DOWNLOADED = origin(WIDGET, downloaded=[LINUX, MAC])
 ARCHIVE, OTHER = mirror(WIDGET, LINUX).packages[0], mirror(WIDGET, LINUX, build="rebuilt").packages[0]
 UNPACKED = replace(ARCHIVE, zh=None, h1_archive=None)
 H1, ZH = ARCHIVE.h1_directory, ARCHIVE.zh
+UNKNOWN_SCHEME = Hash.parse("future:hash")
 
 
 def build_review(hashes, source=DOWNLOADED, context=EMPTY_CONTEXT) -> Review:
@@ -40,7 +41,7 @@ def has_failed(review: Review, package, *, is_verified: bool) -> bool:
         (ARCHIVE, [ZH, WIDGET.h1(MAC)], True),
         (OTHER, [ZH, H1], False),
         (OTHER, [ZH], False),
-        (OTHER, ["future:hash"], True),
+        (OTHER, [UNKNOWN_SCHEME], True),
         (UNPACKED, [H1], True),
         (UNPACKED, [ZH, WIDGET.h1(MAC)], False),
         pytest.param(UNPACKED, [OTHER.zh], True, id="a zh is disregarded for a directory"),
@@ -74,7 +75,7 @@ def test_verified_package_fails_only_if_all_its_locked_hashes_are_bad() -> None:
 
 
 def test_entry_without_a_known_hash_does_not_fail_a_package_that_another_root_has_verified() -> None:
-    review = build_review(["future:hash"])
+    review = build_review([UNKNOWN_SCHEME])
     assert ProblemCode.ACCEPTS_ANY_PACKAGE in {problem.code for problem in review.providers[0].problems}
     assert not has_failed(review, ARCHIVE, is_verified=True)
     assert has_failed(review, ARCHIVE, is_verified=False)
