@@ -196,10 +196,8 @@ class FillMirror(Remedy, frozen=True):
 
     def offer_for_server(self) -> Hint:
         """A new directory's indexes list only its own versions, so uploading it would break the other roots."""
-        return self.offer() + (
-            f" and publish {self.directory} on the mirror. That directory must hold the whole mirror, or its "
-            "index.json files will hide the other versions"
-        )
+        reason = "It must hold the whole mirror, or its index.json hides other versions"
+        return self.offer() + f" and publish {self.directory}. {reason}"
 
 
 def suggest_unhiding(address: ProviderAddress, mirrors: Iterable[str]) -> str:
