@@ -43,10 +43,16 @@ class CommittedConfigurations:
             with self._stop_on_failure():
                 model.list_directories(_TOP)  # Search the whole repository, as `check --recursive` does.
 
-    def find_declared_client(self, lock_path: str) -> Client | None:
+    def find_client(self, lock_file: LockFile) -> Client | None:
+        """Return the client that the roots imply, as `check` chooses it. With None, the file's header decides."""
+        if self._checker is None:
+            return None
+        model = self._checker.model
         with self._stop_on_failure():
-            if self._checker is not None:
-                return self._checker.model.find_declared_client(Path(lock_path))
+            if declared := model.find_declared_client(Path(lock_file.path)):
+                return declared
+            if model.fits_only_opentofu(lock_file):
+                return Client.OPENTOFU
         return None
 
     def add_problems(self, lock_file: LockFile, context: ReviewContext) -> ReviewContext:

@@ -1,7 +1,9 @@
 """Load the policies and approvals that apply to a repository's committed lock files.
 
-They are read from one revision that the operator chooses (default: HEAD), so an audited branch cannot change them. The
-organisation and repository policies are evaluated separately, and the stricter outcome applies.
+They are read from one revision that the operator chooses (default: HEAD), so an audited branch cannot change them.
+
+An organisation policy that denies only providers or versions adds those bans to each repository's policy. Any other
+organisation policy is evaluated separately, and the stricter outcome applies.
 """
 
 import hashlib
@@ -17,11 +19,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, SIGNATURE_FILES, Approvals
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.signed_approvals import verify_approvals_signature
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import Commit
 from lockwarden.core.git.trees import read_nearest_file, read_regular_file
+from lockwarden.core.organisation.committed_signature import check_committed_signature
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy, combine_policies
 from lockwarden.core.policy.other_signers import NamedFile
 from lockwarden.core.review.model.applied_rules import ContextFile
@@ -68,10 +70,18 @@ class OrganisationPolicy:
                 repository_policy = build_policy(
                     data, path=name, directory=directory, files=files, environ=self._environ
                 )
-                self._combined[key] = combine_policies(
-                    (self.policy, repository_policy) if self.policy.path else (repository_policy,)
-                )
+                self._combined[key] = self._apply_to(repository_policy)
             return self._combined[key]
+
+    def _apply_to(self, own: Policy) -> Policy:
+        if not _denies_only_releases(self.policy):
+            return combine_policies((self.policy, own))
+
+        # As a second policy, the bans would take away the repository's mirrors, approvers and in-house providers.
+        # A ban that the repository has copied is still one finding.
+        central_bans = {ban.without_location() for ban in self.policy.denials}
+        own_bans = (ban for ban in own.denials if ban.without_location() not in central_bans)
+        return replace(own, denials=(*self.policy.denials, *own_bans), warnings=(*self.policy.warnings, *own.warnings))
 
 
 class RepositoryContextLoader:
@@ -112,11 +122,9 @@ class RepositoryContextLoader:
         except PolicyError as error:
             problems = (self._build_problem(error),)
         approvals, approval_files, approval_problems = self._get_approvals()
-        marked, verdict = verify_approvals_signature(
-            approvals, self._signature if approvals.path else None, policy, self._now
-        )
-        approvals, unsigned = enforce_signed_approvals(marked, policy)
-        approval_files = tuple(replace(file, signature=verdict) for file in approval_files)
+        signature = check_committed_signature(approvals, self._signature, policy, self._now)
+        approvals, unsigned = enforce_signed_approvals(signature.approvals, policy)
+        approval_files = tuple(replace(file, signature=signature.verdict) for file in approval_files)
         return CommittedContext(
             policy=policy,
             approvals=approvals,
@@ -125,6 +133,7 @@ class RepositoryContextLoader:
             problems=(
                 *problems,
                 *approval_problems,
+                *signature.problems,
                 *unsigned,
                 *(item for layer in policy.layers for item in layer.warnings),
             ),
@@ -184,6 +193,14 @@ class RepositoryContextLoader:
             message=f"cannot read the policy or approvals at {self._trusted.name}, so the check is incomplete: {error}",
             hint="correct the policy or approvals file and commit it. Uncommitted changes are not audited",
         )
+
+
+def _denies_only_releases(policy: Policy) -> bool:
+    """Return whether the policy's result is independent of the sources and keys that a repository trusts."""
+    has_other_rules = replace(policy, denials=()).rules != NO_POLICY.rules
+    # A repository could hide the signer, by pinning a proxy's key or by declaring the provider as in-house.
+    denies_key = any(ban.signing_key for ban in policy.denials)
+    return not has_other_rules and not denies_key
 
 
 def _compute_digest(data: bytes) -> str:

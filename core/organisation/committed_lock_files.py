@@ -83,12 +83,12 @@ class LockFileReader:
         return replace(parsed, path=label)
 
     def apply_client_rules(
-        self, lock_file: LockFile, declared: Client | None, required: Callable[[], ConfigurationRequirements]
+        self, lock_file: LockFile, implied: Client | None, required: Callable[[], ConfigurationRequirements]
     ) -> LockFile:
-        """Reinterpret a lock file for `--client`, or else the client that its roots declare. Raises LockFileError."""
+        """Reinterpret a lock file for `--client`, or else the client that its roots imply. Raises LockFileError."""
         with self._lock:
             return reinterpret_for_client(
-                lock_file, self._second_reader, client=self.client or declared, required=required
+                lock_file, self._second_reader, client=self.client or implied, required=required
             )
 
     def forget(self, data: bytes) -> None:
@@ -196,9 +196,9 @@ class StateReader:
         data = b"" if blob is None else blob[1]
         repository.budget.take(data, label)
         lock_file = self._files.parse(data, label=label)
-        declared = repository.configurations.find_declared_client(os.fsdecode(git_path))
+        implied = repository.configurations.find_client(replace(lock_file, path=os.fsdecode(git_path)))
         required = partial(read_committed_requirements, repository.git, repository.commit, posixpath.dirname(git_path))
-        return self._files.apply_client_rules(lock_file, declared, required)
+        return self._files.apply_client_rules(lock_file, implied, required)
 
 
 class _OpenRepository(Struct, frozen=True, kw_only=True):

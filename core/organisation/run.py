@@ -23,7 +23,6 @@ from lockwarden.core.organisation.reports.result import (
 )
 from lockwarden.core.organisation.repositories import RepositoryRef
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.changes.comparison import EMPTY_VERSION_INDEX
 from lockwarden.core.review.changes.other_versions import index_locked_versions
 from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.values import ProblemCode, Severity
@@ -66,8 +65,12 @@ def prepare_states(
 
     def add_context(file: CommittedFile) -> CommittedFile:
         lock_file = file.loaded.lock_file
-        history = EMPTY_VERSION_INDEX if seen is None or lock_file is None else seen.find_other_versions(lock_file)
-        context = replace(file.loaded.context.with_run(in_run), today=today, cached_releases=history)
+        context = replace(file.loaded.context.with_run(in_run), today=today)
+        if seen is not None and lock_file is not None:
+            # The earlier states tell a replaced release from an edited lock file, which needs another remedy.
+            earlier_states = seen.index_states([entry.address for entry in lock_file.entries])
+            other_versions = seen.find_other_versions(lock_file)
+            context = replace(context, cached_releases=other_versions, earlier_states=earlier_states)
         return replace(file, loaded=replace(file.loaded, context=context))
 
     return tuple(replace(state, files=tuple(map(add_context, state.files))) for state in renamed)

@@ -186,7 +186,7 @@ def test_signed_approvals_use_committed_signature(home: Home, work: WorkTree, wi
     cases: tuple[tuple[str | None, int, list[str]], ...] = (
         (None, 0, ["approvals-not-signed"]),
         (ada.over(text.encode()), 1, []),
-        (ed25519(bytes(32)).over(text.encode()), 0, ["approvals-not-signed"]),
+        (ed25519(bytes(32)).over(text.encode()), 0, ["approvals-signer-unknown", "approvals-not-signed"]),
     )
     for number, (signature, record_count, codes) in enumerate(cases):
         if signature is not None:
