@@ -10,8 +10,10 @@ from lockwarden.core.organisation.reports.rows import OrganisationTables, Reposi
 from lockwarden.core.organisation.reports.shared_findings import SharedFinding
 from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE
 from lockwarden.core.reports.model.configuration_lines import format_configuration_line
+from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.limits import truncate_lines
+from lockwarden.core.reports.model.reason_lines import HintLine
 from lockwarden.core.reports.model.report import Conclusion, Item, Mark, Report, ReportDiagnostic, Section
 from lockwarden.core.review.signers.signing import Signing
 from lockwarden.core.review.verdicts.reasons import Tone
@@ -81,10 +83,7 @@ def _describe_repository(row: RepositoryRow) -> Item:
 def _build_diagnostic(shared: SharedFinding, names: ProviderNames, *, full: bool) -> ReportDiagnostic:
     finding = shared.finding
     hints = [finding.hint, *(reason.text for reason in finding.all_reasons if reason.tone is Tone.ADVICE)]
-    # The message already has the first reason of a hash, or the first request of an incomplete check.
-    others = (reason for reason in finding.all_reasons if reason not in finding.reasons[:1])
-    reasons = [reason.text for reason in others if reason.tone is not Tone.ADVICE]
-    notes = list(truncate_lines(reasons if finding.all_reasons else finding.lines[1:], _MAX_REASONS))
+    notes = list(truncate_lines(_list_notes(finding), _MAX_REASONS))
     message = shared.message
     if shared.subject and finding.reasons:
         message = finding.reasons[0].text
@@ -101,6 +100,14 @@ def _build_diagnostic(shared: SharedFinding, names: ProviderNames, *, full: bool
         notes=tuple(notes),
         hints=tuple(filter(None, hints)),
     )
+
+
+def _list_notes(finding: Finding) -> list[str]:
+    """The message already has the first reason of a hash, or the request of an incomplete check."""
+    if finding.all_reasons:
+        others = (reason for reason in finding.all_reasons if reason not in finding.reasons[:1])
+        return [reason.text for reason in others if reason.tone is not Tone.ADVICE]
+    return [line for line in finding.lines if not isinstance(line, HintLine) and not line.endswith(finding.message)]
 
 
 def _describe_locations(shared: SharedFinding, *, full: bool) -> Iterator[str]:

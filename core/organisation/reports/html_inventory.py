@@ -121,7 +121,7 @@ def render_keys_table(tables: OrganisationTables, budget: TableBudget) -> Html:
     caption = (
         "The GPG keys that signed the locked releases. User IDs are chosen by the key's creator and are not verified."
     )
-    choices = {"untrusted": "Not pinned by a policy", "stale": "Expired or revoked"}
+    choices = {"untrusted": "Not pinned everywhere", "stale": "Expired or revoked"}
     rows = (_build_key_row(key, tables.provider_names) for key in tables.result.inventory.keys)
     return render_html_table(
         "keys", "Signing keys", caption, columns, rows, budget, choices=choices, empty="No signing keys found."
@@ -134,7 +134,7 @@ def _build_key_row(usage: InventoryKey, names: ProviderNames) -> Row:
     providers = render_collapsed(
         format_count(len(usage.providers), "provider"), (names[address] for address in usage.providers)
     )
-    tags = {"untrusted": not usage.trusted, "stale": not valid}
+    tags = {"untrusted": not usage.pins.is_complete, "stale": not valid}
     user_ids = [build_element("li", render_untrusted(user_id)) for user_id in key.user_ids[:_MAX_USER_IDS]]
     if len(key.user_ids) > _MAX_USER_IDS:
         user_ids.append(build_element("li", escape_html(f"and {len(key.user_ids) - _MAX_USER_IDS} more")))

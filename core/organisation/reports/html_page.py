@@ -108,15 +108,18 @@ def _render_header(tables: OrganisationTables, generated_at: datetime | None) ->
 
 def _render_tiles(tables: OrganisationTables) -> Iterator[Html]:
     result = tables.result
-    classes = Counter(finding.kind for finding in tables.findings)
+    # A hash has several findings if the repositories need different explanations, but it is still one hash.
+    distinct = {(shared.kind, shared.address, shared.version, shared.subject) for shared in tables.findings}
+    hashes = Counter(kind for kind, *_ in distinct)
+    other_errors = sum(shared.kind == "error" for shared in tables.findings)
     unreadable = sum(tables.counts.get(status, 0) for status in (RepositoryStatus.UNREADABLE, RepositoryStatus.PARTLY))
     failed = tables.counts.get(RepositoryStatus.FINDINGS, 0)
     incomplete = tables.counts.get(RepositoryStatus.INCOMPLETE, 0)
     single_use = len(result.inventory.single_user_providers)
     drifting = len({row.drift.address for row in tables.drift})
-    yield _render_tile("findings", classes["disowned"], "disowned hash", "disowned hashes", tone="bad")
-    yield _render_tile("findings", classes["unexplained"], "unexplained hash", "unexplained hashes", tone="bad")
-    yield _render_tile("findings", classes["error"], "other error", "other errors", tone="bad")
+    yield _render_tile("findings", hashes["disowned"], "disowned hash", "disowned hashes", tone="bad")
+    yield _render_tile("findings", hashes["unexplained"], "unexplained hash", "unexplained hashes", tone="bad")
+    yield _render_tile("findings", other_errors, "other error", "other errors", tone="bad")
     yield _render_tile("repositories", failed, "repository failed", "repositories failed", tone="bad")
     yield _render_tile(
         "repositories", unreadable, "repository with read errors", "repositories with read errors", tone="bad"

@@ -1,7 +1,7 @@
 """An inventory of the providers, versions and signing keys used across repositories."""
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec import Struct
 
@@ -58,12 +58,28 @@ class ProviderUse(Struct, frozen=True, kw_only=True):
         return next(state for state in (Signing.UNSIGNED, Signing.UNKNOWN, Signing.SIGNED) if state in states)
 
 
+class KeyPins(Struct, frozen=True, kw_only=True):
+    """The pins and bans that apply to a key. A repository can be in several sets, for different roots or providers."""
+
+    pinning: frozenset[str]
+    """The repositories that pin the key."""
+    denying: frozenset[str]
+    """The repositories in which a `deny` block applies to a release that the key signed."""
+    rejecting: frozenset[str]
+    """The repositories that deny the key, or pin only other keys."""
+    rules: frozenset[str]
+    """The locations of the pins."""
+    is_complete: bool
+    """Whether the key is pinned in every lock file's policy, for each provider that it signs there."""
+
+
 class InventoryKey(Struct, frozen=True, kw_only=True):
     """A key that signed at least one locked release."""
 
     key: KeySeen
     trusted: KeyTrust
     """The policy rule that pins the key, False if policies pin only other keys, or None if no rule applies."""
+    pins: KeyPins
     providers: tuple[ProviderAddress, ...]
     releases: int
     hashes: int
@@ -103,8 +119,8 @@ class _Release:
         self.repositories: dict[str, None] = {}
         self.files: set[int] = set()
         self.locked: set[Hash] = set()
-        self.policies: dict[int, Policy] = {}
-        """Keyed by `id()`, which is stable because the reviews keep the policies alive."""
+        self.policies: dict[tuple[str, int], Policy] = {}
+        """Keyed by the repository and `id()`, which is stable because the reviews keep the policies alive."""
 
 
 class _InventoryBuilder:
@@ -131,7 +147,7 @@ class _InventoryBuilder:
         release.repositories.setdefault(file.repository)
         release.files.add(self._files)
         release.locked |= provider.entry.hash_set
-        release.policies[id(policy)] = policy
+        release.policies[file.repository, id(policy)] = policy
 
     def list_providers(self) -> tuple[ProviderUse, ...]:
         by_address: defaultdict[ProviderAddress, list[tuple[Version, _Release]]] = defaultdict(list)
@@ -173,12 +189,38 @@ def _summarize_provider(address: ProviderAddress, releases: list[tuple[Version, 
     )
 
 
+class _Ruling(Struct, frozen=True, kw_only=True):
+    """Whether one policy of a repository pins or denies the key of one release."""
+
+    repository: str
+    trust: KeyTrust
+    is_denied: bool
+
+
+def _iter_rulings(key: KeySeen, releases: list[tuple[ProviderAddress, _Release]]) -> Iterator[_Ruling]:
+    for address, release in releases:
+        for (repository, _), policy in release.policies.items():
+            bans = policy.denials_for(address, release.audit.version)
+            yield _Ruling(
+                repository=repository,
+                trust=get_key_trust(policy, address, key.fingerprint),
+                is_denied=any(ban.signing_key == key.fingerprint for ban in bans),
+            )
+
+
+def _summarize_pins(rulings: Sequence[_Ruling]) -> KeyPins:
+    return KeyPins(
+        pinning=frozenset(ruling.repository for ruling in rulings if ruling.trust),
+        denying=frozenset(ruling.repository for ruling in rulings if ruling.is_denied),
+        rejecting=frozenset(ruling.repository for ruling in rulings if ruling.trust is False),
+        rules=frozenset(ruling.trust for ruling in rulings if ruling.trust),
+        is_complete=all(ruling.trust and not ruling.is_denied for ruling in rulings),
+    )
+
+
 def _summarize_key(key: KeySeen, releases: list[tuple[ProviderAddress, _Release]]) -> InventoryKey:
-    trust_results = [
-        get_key_trust(policy, address, key.fingerprint)
-        for address, release in releases
-        for policy in release.policies.values()
-    ]
+    rulings = list(_iter_rulings(key, releases))
+    trust_results = [ruling.trust for ruling in rulings]
     covered = {
         (address, hash_)
         for address, release in releases
@@ -189,6 +231,7 @@ def _summarize_key(key: KeySeen, releases: list[tuple[ProviderAddress, _Release]
     return InventoryKey(
         key=key,
         trusted=next((trust for trust in trust_results if trust), False if False in trust_results else None),
+        pins=_summarize_pins(rulings),
         providers=tuple(sorted({address for address, _ in releases}, key=lambda address: address.sort_key)),
         releases=len(releases),
         hashes=len(covered),

@@ -1,12 +1,13 @@
 """List the problems of all repositories, grouped as `check` groups them."""
 
 from collections import defaultdict
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.organisation.reports.finding_variants import identify_variant, keep_common_notes
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.shared_findings import (
     RepositoryLocation,
@@ -29,9 +30,14 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
 
 
-class _Occurrence(NamedTuple):
-    problem: ProblemKey
+class _GroupedFinding(NamedTuple):
+    group: Hashable
+    """Equal for the findings that are reported together."""
     finding: Finding
+
+
+class _Occurrence(NamedTuple):
+    grouped: _GroupedFinding
     entry: LockedProvider | None
     location: RepositoryLocation
 
@@ -40,13 +46,7 @@ def list_problems(result: OrganisationResult) -> tuple[SharedFinding, ...]:
     """Return the errors, warnings and approvals, ordered by severity and then by number of repositories."""
     groups: defaultdict[Hashable, list[_Occurrence]] = defaultdict(list)
     for occurrence in _iter_occurrences(result):
-        problem, finding = occurrence.problem, occurrence.finding
-        # Repositories lock different sets of hashes, so each bad hash is listed with the ones that have it.
-        is_bad_hash = bool(finding.all_reasons) and problem.release is not None
-        if is_bad_hash:
-            groups[problem.code, problem.release, finding.subject].append(occurrence)
-        else:
-            groups[problem].append(occurrence)
+        groups[occurrence.grouped.group].append(occurrence)
     return tuple(sorted(map(_merge, groups.values()), key=rank_shared_finding))
 
 
@@ -55,7 +55,7 @@ def _iter_occurrences(result: OrganisationResult) -> Iterator[_Occurrence]:
         for root in repository.unlocked_roots:
             yield from _iter_file_occurrences(repository.label, root.path, root)
 
-    known: dict[Hashable, list[KeyedFinding]] = {}
+    known: dict[Hashable, list[_GroupedFinding]] = {}
     for repository, file in result.files:
         yield from _iter_file_occurrences(repository.label, file.path, file.result)
         review = file.result.review
@@ -65,10 +65,47 @@ def _iter_occurrences(result: OrganisationResult) -> Iterator[_Occurrence]:
             entry_key = build_findings_key(provider)
             if entry_key not in known:
                 findings = identify_entry_findings(review, provider).own
-                known[entry_key] = [keyed for keyed in _attach_hashes(findings) if is_reportable(keyed.finding)]
-            for key, finding in known[entry_key]:
-                location = RepositoryLocation(repository.label, file.path, _find_line(provider, finding))
-                yield _Occurrence(key, finding, provider.entry, location)
+                reportable = (keyed for keyed in _attach_hashes(findings) if is_reportable(keyed.finding))
+                known[entry_key] = list(_assign_groups(reportable))
+            for grouped in known[entry_key]:
+                location = RepositoryLocation(repository.label, file.path, _find_line(provider, grouped.finding))
+                yield _Occurrence(grouped, provider.entry, location)
+
+
+def _assign_groups(findings: Iterable[KeyedFinding]) -> Iterator[_GroupedFinding]:
+    """Assign the findings of one entry to groups."""
+    by_problem: defaultdict[ProblemKey, list[Finding]] = defaultdict(list)
+    for problem, finding in findings:
+        # Repositories lock different sets of hashes, so each bad hash is listed with the ones that have it.
+        is_bad_hash = bool(finding.all_reasons) and problem.release is not None
+        if is_bad_hash:
+            by_problem[replace(problem, details=finding.subject)].append(finding)
+        else:
+            by_problem[problem].append(finding)
+
+    for problem, members in by_problem.items():
+        leading = _select_explanations(members)[0]
+        for finding in members:
+            # The hashes that a problem affects follow that problem.
+            lead = finding
+            if finding.all_reasons:
+                lead = leading
+            yield _GroupedFinding(_identify_group(problem, lead), finding)
+
+
+def _select_explanations(findings: list[Finding]) -> list[Finding]:
+    """A failure or a key change explains more than the hashes that it affects."""
+    return [finding for finding in findings if not finding.all_reasons] or findings
+
+
+def _identify_group(problem: ProblemKey, lead: Finding) -> Hashable:
+    if problem.release is not None:
+        return problem, identify_variant(lead)
+    # The message names the pins that reject the key, and each repository has its own.
+    if problem.code is ProblemCode.KEY_CHANGED:
+        return problem, lead.message
+    # An outage is one problem, although its text names another request for each release.
+    return problem
 
 
 def _attach_hashes(findings: Sequence[KeyedFinding]) -> Iterator[KeyedFinding]:
@@ -87,7 +124,8 @@ def _iter_file_occurrences(label: str, path: str, file: FileResult) -> Iterator[
     for finding in filter(is_reportable, iter_file_level_findings(file)):
         # A finding about a version constraint points at the configuration instead of the lock file.
         location = RepositoryLocation(label, finding.path or path, finding.line)
-        yield _Occurrence(identify_file_finding(finding), finding, None, location)
+        group = identify_file_finding(finding), identify_variant(finding)
+        yield _Occurrence(_GroupedFinding(group, finding), None, location)
 
 
 def _find_line(provider: ProviderReview, finding: Finding) -> int | None:
@@ -98,9 +136,8 @@ def _find_line(provider: ProviderReview, finding: Finding) -> int | None:
 
 
 def _merge(group: Sequence[_Occurrence]) -> SharedFinding:
-    # A failure or a key change explains more than the hashes that it affects.
-    lead = next((occurrence for occurrence in group if not occurrence.finding.all_reasons), group[0])
-    finding = lead.finding
+    findings = [occurrence.grouped.finding for occurrence in group]
+    finding = keep_common_notes(_select_explanations(findings))
     shared = SharedFinding(
         finding=finding,
         address=None,
@@ -110,7 +147,7 @@ def _merge(group: Sequence[_Occurrence]) -> SharedFinding:
         locations=tuple(dict.fromkeys(occurrence.location for occurrence in group)),
     )
     if finding.code is ProblemCode.UNCHECKED:
-        count = len({occurrence.finding.subject for occurrence in group})
+        count = len({member.subject for member in findings})
         message = f"{format_count(count, 'hash was', 'hashes were')} not checked: {finding.reasons[0]}"
         shared = replace(shared, message=message, subject="")
 

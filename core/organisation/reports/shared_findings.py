@@ -6,6 +6,7 @@ from collections.abc import Hashable, Iterator
 from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.organisation.reports.finding_variants import identify_variant, keep_common_notes
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.reports.model.findings import (
     Finding,
@@ -35,7 +36,7 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
     """A finding and every location where it occurs."""
 
     finding: Finding
-    """The first occurrence."""
+    """The first occurrence, with only the notes that all occurrences have."""
     address: ProviderAddress | None
     """None if the finding applies to a whole lock file."""
     version: Version | None
@@ -139,14 +140,14 @@ def _collect_findings(provider: ProviderReview) -> Iterator[_KeyedFinding]:
 class _FindingGroup:
     def __init__(self, occurrence: _KeyedFinding) -> None:
         self._first = occurrence
-        self._seen: set[int] = set()
+        self._findings: dict[int, Finding] = {}
         self._locations: dict[RepositoryLocation, None] = {}
         self._reasons: dict[str, Reason] = {}
 
     def add(self, occurrence: _KeyedFinding, location: RepositoryLocation) -> None:
         self._locations.setdefault(location)
-        if occurrence.reasons and id(occurrence) not in self._seen:
-            self._seen.add(id(occurrence))
+        if id(occurrence.finding) not in self._findings:
+            self._findings[id(occurrence.finding)] = occurrence.finding
             self._reasons |= occurrence.reasons
 
     def merge(self) -> SharedFinding:
@@ -157,7 +158,7 @@ class _FindingGroup:
             more = f" (and {format_count(len(others), 'other reason')})" if others else ""
             message = f"{count} {'hashes were' if count > 1 else 'hash was'} not checked: {reason}{more}"
         return SharedFinding(
-            finding=self._first.finding,
+            finding=keep_common_notes(list(self._findings.values())),
             address=None if entry is None else entry.address,
             version=None if entry is None else entry.version,
             message=message,
@@ -176,7 +177,11 @@ def _build_key(entry: LockedProvider | None, finding: Finding) -> Hashable:
     plan = ""
     if finding.hint != get_offer(finding.hint):
         plan = finding.hint
-    return release, finding.key, finding.facts, plan
+    # One repository's approval must not be shown for another, even if it has expired.
+    variant = None
+    if finding.all_reasons:
+        variant = identify_variant(finding), finding.approval
+    return release, finding.key, finding.facts, plan, variant
 
 
 def _find_line(occurrence: _KeyedFinding, provider: ProviderReview) -> int | None:
