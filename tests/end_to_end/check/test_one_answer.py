@@ -6,20 +6,33 @@ Set REPOSITORY_CASES to run more seeds than the default sample.
 import os
 import posixpath
 import random
+from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
 import pytest
 from builders.thorough import THOROUGH
-from builders.versioned_releases import LINUX, LOCK_FILE, WINDOWS, render_configuration, render_header
+from builders.versioned_releases import LINUX, LOCK_FILE, WINDOWS, render_configuration, render_entry, render_header
+from end_to_end.support.mirrors.own_builds import OWN
 from end_to_end.support.modules.remote_modules import render_call
 from end_to_end.support.repositories.fix_project import (
+    MIRROR_URL,
     PLANTED_H1,
     PLANTED_ZH,
     REMOTE_MODULE,
     Project,
     render_rule,
     require_widget,
+)
+from end_to_end.support.repositories.organisations import Clones
+from end_to_end.support.repositories.rule_changes import APPROVALS, POLICY
+from end_to_end.support.repositories.trust_setups import (
+    IN_HOUSE,
+    MIRROR,
+    TRUSTED_MIRROR,
+    UNRELATED_BAN,
+    TrustSetup,
+    build_trust_setups,
 )
 from end_to_end.support.tui.tui_state import audit_in_tui_state
 
@@ -53,16 +66,30 @@ class Found(NamedTuple):
     severity: str
 
 
+def choose_trust(seed: int, project: Project) -> TrustSetup:
+    setups = build_trust_setups(project)
+    if seed in REGRESSIONS:
+        return setups["no-rules"]
+    # The TUI's state is built without a CLI configuration, on which the findings for an in-house provider depend.
+    names = [name for name in setups if not name.startswith("in-house")]
+    return setups[random.Random(f"trust {seed}").choice(names)]
+
+
 class Generator:
-    """Writes a repository of plain roots, local modules, Terragrunt units and shared lock files."""
+    """Writes a repository of plain roots, local modules, Terragrunt units and shared lock files.
+
+    Its policy can pin keys and name a mirror, and it can have approvals with a good or a bad signature.
+    """
 
     def __init__(self, seed: int, project: Project) -> None:
         self.rng = random.Random(seed)
         self.project = project
         self.directories: list[str] = []
+        self.trust = choose_trust(seed, project)
 
     def generate(self) -> None:
-        self.project.write({".lockwarden.hcl": self.rng.choice(POLICIES)})
+        policy = self.rng.choice(POLICIES) + self.trust.files.get(POLICY, "")
+        self.project.write(self.trust.files | {POLICY: policy})
         kinds = (self.add_root, self.add_root, self.add_module, self.add_caller, self.add_unit, self.add_child_unit)
         for number in range(self.rng.randint(3, 7)):
             directory = posixpath.join(self.rng.choice(PARENTS), f"d{number}")
@@ -120,7 +147,10 @@ class Generator:
         match self.rng.choice(("none", "none", "own", "own", "own", "tofu", "empty", "shared")):
             case "own":
                 planted = self.rng.choice(((), (), (), (PLANTED_ZH,), (PLANTED_H1,)))
-                path.write_text(self.project.render(self.rng.choice(("old", "new")), *planted))
+                release = self.rng.choice(("old", "new"))
+                if release == "old":
+                    planted += self.trust.own_hashes
+                path.write_text(self.project.render(release, *planted))
             case "tofu":
                 path.write_text(self.project.render("old for tofu").replace("terraform init", "tofu init"))
             case "empty":
@@ -134,22 +164,33 @@ def select(findings) -> set[Found]:
 
 
 def read_check_report(report: dict) -> set[Found]:
-    findings = [(root["path"], root["code"], root["severity"]) for root in report.get("unlocked_roots", ())]
+    roots = (root for root in report.get("unlocked_roots", ()) if "ignored" not in root)
+    findings = [(root["path"], root["code"], root["severity"]) for root in roots]
     for file in report["lock_files"]:
         providers = file["providers"]
         problems = (*file["problems"], *(problem for provider in providers for problem in provider["problems"]))
         findings += ((item.get("path") or file["path"], item["code"], item["severity"]) for item in problems)
-        verdicts = {row["verdict"] for provider in providers for row in provider["hashes"] if row["locked"]}
-        findings += ((file["path"], verdict, "error") for verdict in verdicts & {"disowned", "unexplained"})
+        rows = [row for provider in providers for row in provider["hashes"] if row["locked"]]
+        for row in rows:
+            if row["verdict"] == "disowned" or (row["verdict"] == "unexplained" and not row["approval"]):
+                findings.append((file["path"], row["verdict"], "error"))
+            elif row["verdict"] == "unchecked":
+                findings.append((file["path"], "unchecked", "warning"))
     return select(findings)
 
 
-def read_organisation_report(report: dict) -> set[Found]:
+def read_organisation_report(report: dict, repository: str) -> set[Found]:
     return select(
         (place["path"], finding["code"], finding["severity"])
         for finding in report["findings"]
         for place in finding["where"]
+        if place["repository"] == repository
     )
+
+
+def drop_hidden_policies(findings: set[Found]) -> set[Found]:
+    """Of a hidden policy, `organisation` reports only the bans."""
+    return {found for found in findings if found.code != "policy-hidden"}
 
 
 def read_api_result(result: api.CheckResult) -> set[Found]:
@@ -174,7 +215,7 @@ def list_errors(result: api.CheckResult, skipped_directories: set[str]) -> set[t
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_command_reports_the_same_findings(project: Project, monkeypatch: pytest.MonkeyPatch, seed: int) -> None:
-    world = project.publish(*RELEASES)
+    world = project.publish(*RELEASES, mirrored=[OWN])
     Generator(seed, project).generate()
     for name, value in project.lockwarden.environment.items():
         monkeypatch.setenv(name, value)
@@ -186,8 +227,7 @@ def test_every_command_reports_the_same_findings(project: Project, monkeypatch: 
     lock_files = [file["path"] for file in checked.report["lock_files"]]
 
     organisation = project.run("organisation", ".", "--platform=auto", "--format=json", expected=checked.code).report
-    # Of a hidden policy, `organisation` reports only the bans.
-    assert read_organisation_report(organisation) == {found for found in expected if found.code != "policy-hidden"}
+    assert read_organisation_report(organisation, project.directory.name) == drop_hidden_policies(expected)
     assert sorted(file["path"] for file in organisation["repositories"][0]["lock_files"]) == sorted(lock_files)
 
     from_api = api.check(options=OPTIONS)
@@ -211,3 +251,91 @@ def test_every_command_reports_the_same_findings(project: Project, monkeypatch: 
         assert dry_run.exit_code != 0
     else:
         assert dry_run.exit_code == repaired.exit_code
+
+
+# Several repositories in one audit
+
+
+@pytest.fixture
+def clones(project: Project, tmp_path: Path) -> Clones:
+    project.publish(*RELEASES, mirrored=[OWN])
+    return Clones(folder=tmp_path / "clones", environment=project.lockwarden.environment)
+
+
+def check_clone(project: Project, clones: Clones, name: str) -> tuple[int, set[Found]]:
+    checked = replace(project, directory=clones.folder / name).check("-r", "--format=json", expected=None)
+    if not checked.out:
+        return checked.code, set()
+    return checked.code, read_check_report(checked.report)
+
+
+def audit_clones(project: Project, clones: Clones, *options: str) -> dict[str, tuple[int, set[Found]]]:
+    top = replace(project, directory=clones.folder)
+    report = top.run("organisation", ".", "--platform=auto", "--format=json", *options, expected=None).report
+    return {
+        row["name"]: (row["exit_code"], read_organisation_report(report, row["label"]))
+        for row in report["repositories"]
+    }
+
+
+def assert_same_answers(audited: dict, checked: dict, *differing_codes: str) -> None:
+    assert audited.keys() == checked.keys()
+    for name, (code, findings) in audited.items():
+        check_code, check_findings = checked[name]
+        differences = {found for found in findings ^ check_findings if found.code not in differing_codes}
+        assert (code, differences) == (check_code, set()), name
+
+
+def test_no_repository_changes_the_findings_of_another(project: Project, clones: Clones, tmp_path: Path) -> None:
+    expected = {}
+    for name, trust in build_trust_setups(project).items():
+        root = {"main.tf": BACKEND + require_widget(), LOCK_FILE: project.render("old", *trust.own_hashes)}
+        clones.make(name, trust.files | root)
+        expected[name] = check_clone(project, clones, name)
+    for seed in SEEDS:
+        directory = clones.make(f"seed-{seed}", {"main.tf": require_widget(), LOCK_FILE: project.render("old")})
+        Generator(seed, replace(project, directory=directory)).generate()
+        code, findings = check_clone(project, clones, directory.name)
+        expected[directory.name] = code, drop_hidden_policies(findings)
+
+    assert [expected[name][0] for name in ("signed-as-required", "trusted-mirror", "edited-after-signing")] == [0, 0, 1]
+    # The lock files of all repositories decide which version a planted hash is blamed on.
+    assert_same_answers(audit_clones(project, clones), expected, "hashes-of-another-version")
+
+    # A ban that matches nothing only adds a warning for a root that may use any provider.
+    (tmp_path / "incident.hcl").write_text(UNRELATED_BAN)
+    with_ban = audit_clones(project, clones, "--policy=../incident.hcl")
+    assert_same_answers(with_ban, expected, "hashes-of-another-version", "denial-unchecked")
+
+
+def test_other_differences_are_those_in_the_manual(project: Project, clones: Clones) -> None:
+    """Each repository is a row of "Differences from `check`" in organisations.md."""
+    root = {"main.tf": BACKEND + require_widget(), LOCK_FILE: project.render("old")}
+    unlocked = {"new/main.tf": BACKEND + require_widget()}
+    ignore = render_rule("ignore", 'codes = ["lock-file-missing"]', 'reason = "on purpose"')
+    nested = {f"app/{name}": text for name, text in (root | {POLICY: ""}).items()}
+    clones.make("invalid-policy", root | {POLICY: "deny {"})
+    clones.make("invalid-approvals", root | {APPROVALS: "approval {"})
+    clones.make("no-lock-file", unlocked)
+    clones.make("ignore", root | unlocked | {POLICY: ignore})
+    clones.make("hidden-policy", nested | {POLICY: MIRROR})
+
+    package = project.releases[OWN].packages[LINUX]
+    in_directory = IN_HOUSE + TRUSTED_MIRROR
+    own_root = root | {LOCK_FILE: render_header() + render_entry(project.releases[OWN], [package.h1])}
+    directory = clones.make("committed-mirror", own_root | {POLICY: in_directory.replace(MIRROR_URL, "./providers")})
+    project.copy_package(OWN, directory / "providers")
+    clones.commit("committed-mirror", {})
+
+    differences = {}
+    for name, (code, findings) in audit_clones(project, clones).items():
+        check_code, check_findings = check_clone(project, clones, name)
+        differences[name] = check_code, code, {found.code for found in findings ^ check_findings}
+    assert differences == {
+        "invalid-policy": (2, 3, {"base-standards-unreadable"}),
+        "invalid-approvals": (2, 3, {"base-standards-unreadable"}),
+        "no-lock-file": (2, 0, {"lock-file-unreadable"}),
+        "ignore": (0, 0, {"lock-file-missing"}),
+        "hidden-policy": (0, 0, {"policy-hidden"}),
+        "committed-mirror": (0, 3, {"saved-source-skipped", "unchecked"}),
+    }
