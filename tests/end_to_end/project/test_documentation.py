@@ -117,7 +117,10 @@ def documented(
         yield create_environment(tmp_path_factory.mktemp("documentation"), demo_world, refusing_address)
 
 
-NOT_RUN: Final[Mapping[str, str]] = {"approve-sign": "needs an SSH key"}
+NOT_RUN: Final[Mapping[str, str]] = {
+    "approve-sign": "needs an SSH key",
+    'organisation names.txt --clones "$clones" --report json:report.json': "test_organisation_script.py runs it",
+}
 """Examples whose options are validated but which are not run, with the reason."""
 SERVES: Final = "serve"
 STANDALONE: Final = tuple(example for example in EXAMPLES if example.page not in WALKTHROUGHS)

@@ -191,8 +191,7 @@ def _create_repository(directory: Path, demo: DemoWorld) -> Path:
     clone.mkdir(parents=True)
     (clone / ".terraform.lock.hcl").write_text(render_demo_lock_file(entries[:1]), encoding="utf-8")
     commit_all(clone)
-    for name in ("repositories.txt", "names.txt"):
-        (directory / name).write_text("payments/infra\n", encoding="utf-8")
+    (directory / "repositories.txt").write_text("payments/infra\n", encoding="utf-8")
     (directory / "organisation.hcl").write_text("", encoding="utf-8")
     return directory
 
