@@ -58,7 +58,8 @@ class Machine:
         self.checkout = directory / "checkout"
         self.directory = self.checkout
         """Where the recipe runs."""
-        self._tool_repository = directory / "lockwarden.git"
+        self._remote = directory / "lockwarden.git"
+        """A copy of the project's repository, for every recipe that clones."""
         self._programs = directory / "bin"
         self.environment = {
             **project.lockwarden.environment,
@@ -75,7 +76,7 @@ class Machine:
         _write_program(self._programs / "python3", _PYTHON)
         _write_program(self._home / "tool/bin/python", _PYTHON)
         git(project.directory, "clone", ".", str(self.checkout))
-        git(project.directory, "clone", "--bare", ".", str(self._tool_repository))
+        git(project.directory, "clone", "--bare", ".", str(self._remote))
 
     def run(self, shell: str, steps: Iterable[str]) -> subprocess.CompletedProcess[str]:
         """Run each step in a new shell until one fails. Return the last result, with both streams in `stdout`."""
@@ -100,7 +101,8 @@ class Machine:
 
     def _fill_placeholders(self, script: str) -> str:
         for url in ("https://example.com/lockwarden", "https://github.com/OWNER/lockwarden"):
-            script = script.replace(url, shlex.quote(str(self._tool_repository)))
+            script = script.replace(url, shlex.quote(str(self._remote)))
+        script = script.replace("https://git.example.test", str(self._remote.parent))
         return script.replace("<commit>", "HEAD").replace(" COMMIT", " HEAD")
 
     # Preparations
@@ -110,6 +112,9 @@ class Machine:
 
     def stage_change(self) -> None:
         git(self.checkout, "reset", "--soft", "origin/main")
+
+    def list_repositories(self) -> None:
+        (self.directory / "names.txt").write_text(f"{self._remote.stem}\n")
 
     def install_for_real(self) -> None:
         copy_source(self.directory / "lockwarden")
@@ -153,7 +158,7 @@ class Machine:
         git(self.checkout, "remote", "set-url", "origin", "missing.git")
 
     def break_clone(self) -> None:
-        shutil.rmtree(self._tool_repository)
+        shutil.rmtree(self._remote)
 
     def stop_package_index(self) -> None:
         del self.environment["PIP_FIND_LINKS"]

@@ -7,7 +7,7 @@ from end_to_end.support.ci.recipe_machine import Machine
 
 Action = Callable[[Machine], None]
 
-ATLANTIS = GIT_HOOK = "sh"
+ATLANTIS = GIT_HOOK = SAVED_FILE = "sh"
 GITHUB = "bash -e"
 GITLAB = "bash -eo pipefail"
 JENKINS = "sh -xe"
@@ -50,6 +50,7 @@ RECIPES = {
     "bot's branch": Recipe("renovate.md", "lockwarden fix --recursive", PASTED, NO_BASE | REGISTRY),
     "installation in a workflow": Recipe("renovate.md", "$GITHUB_PATH", (GITHUB,), CLONE, success=""),
     "daily bundle": Recipe("incidents.md", "lockwarden bundle", (GITHUB,), REGISTRY, success="exit code 0"),
+    "organisation": Recipe("organisations.md", "git clone", (SAVED_FILE,), CLONE | REGISTRY, Machine.list_repositories),
     "air gap": Recipe(
         "air-gap.md",
         "--source ../providers",
