@@ -65,11 +65,23 @@ class Driver:
         Each round ends when the messages queued at its start are handled and the screen is laid out.
         """
         for _ in range(_ROUNDS):
+            await self._wait_for_held_input()
             await self._drain_queues()
             await self.pilot.pause(0)
             if not self._has_messages:
                 break
         await self._wait_for_drawing()
+
+    async def _wait_for_held_input(self) -> None:
+        """The app keeps later keys outside its message queue until an earlier one is finished."""
+        deadline = monotonic() + PATIENCE
+        while self._is_holding_input:
+            assert monotonic() < deadline, "the input was never released"
+            await asyncio.sleep(0)
+
+    @property
+    def _is_holding_input(self) -> bool:
+        return self.app.key_order.is_holding and self.app.is_running and self.app.return_code is None
 
     async def _wait_for_drawing(self) -> None:
         """A dialog ignores an answer from before its first frame."""
@@ -94,6 +106,8 @@ class Driver:
 
     @property
     def _has_messages(self) -> bool:
+        if self._is_holding_input:
+            return True
         return any(node.message_queue_size for node in (self.app, *self.screen.walk_children(with_self=True)))
 
     async def until(self, condition: Callable[[], object]) -> None:

@@ -110,15 +110,18 @@ class HelpScreen(GuardedDialog[None]):
         matches = [entry for entry in self._entries if entry.matches(self._search_terms)]
         if not self._search_terms:
             matches = [entry for entry in matches if entry.is_current]
-        subtitle = (
-            f"{len(matches)} of {len(self._entries)} entries, esc to show all"
-            if self._search_terms
-            else "/ to search all keys and terms, esc to close"
-        )
-        self.query_one("#help-box").border_subtitle = Content(subtitle)
+        self.query_one("#help-box").border_subtitle = Content(self._describe_keys(len(matches)))
         for line in self.query(FilterLine):
             line.show(" ".join(self._search_terms), Content(""))
         self.query_one(ProseView).show(lambda width: tuple(_render_entries(matches, width))[1:])
+
+    def _describe_keys(self, match_count: int) -> str:
+        if not self._search_terms:
+            return "/ to search all keys and terms, esc to close"
+        count = f"{match_count} of {len(self._entries)} entries"
+        if isinstance(self.focused, Input):
+            return f"{count}, enter to keep, esc to show all"
+        return f"{count}, esc to show all"
 
     def _iter_entries(self) -> Iterator[_Entry]:
         yield from self._iter_key_entries()
@@ -198,7 +201,8 @@ class HelpScreen(GuardedDialog[None]):
 
     @on(Input.Submitted, "#filter")
     def _handle_submit(self) -> None:
-        self.query_one("#help").focus()
+        self.set_focus(self.query_one("#help"))
+        self._show()
         self.query_one(FilterLine).set_shown(shown=bool(self._search_terms))
 
     def action_scroll(self, step: int) -> None:
@@ -210,7 +214,6 @@ class HelpScreen(GuardedDialog[None]):
             self.query_one(FilterLine).clear()
             self._search_terms = ()
             self._handle_submit()
-            self._show()
         else:
             self.action_close()
 

@@ -14,6 +14,7 @@ from textual.await_complete import AwaitComplete
 from textual.geometry import Size
 from textual.message import Message
 from textual.screen import ModalScreen
+from textual.widgets import Input
 
 from lockwarden.tui.screens.hint_keys import HintKeysScreen
 
@@ -49,6 +50,12 @@ class GuardedScreen(HintKeysScreen[_Result]):
     @property
     def is_on_top(self) -> bool:
         return self.is_on_stack and self.app.screen is self
+
+    @property
+    def takes_only_keys(self) -> bool:
+        """Whether this is a dialog in which the user cannot be typing into a text field."""
+        is_dialog = self.is_modal or bool(self.ANSWERS)
+        return is_dialog and not self.IS_FORM and not isinstance(self.focused, Input)
 
     def is_answer(self, key: str) -> bool:
         active = self.active_bindings.get(key)

@@ -3,9 +3,10 @@
 Errors get a separate line so that suggestions remain readable on narrow screens.
 """
 
-from typing import Final
+from typing import ClassVar, Final
 
 from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, Vertical
 from textual.content import Content
 from textual.getters import query_one
@@ -15,6 +16,17 @@ from lockwarden.tui.widgets.drawing import update_if_changed
 from lockwarden.tui.widgets.line_input import LineInput
 
 EMPTY: Final = Content("")
+
+
+class FilterInput(LineInput):
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("enter", "submit", "Keep filter", show=False),
+        Binding("down", "leave", show=False),
+    ]
+
+    async def action_leave(self) -> None:
+        """Do what enter does. A second key for `submit` would replace enter in the footer."""
+        await self.action_submit()
 
 
 class FilterLine(Vertical):
@@ -62,7 +74,7 @@ class FilterLine(Vertical):
     def compose(self) -> ComposeResult:
         with Horizontal():
             yield Label("/ ")
-            yield LineInput(id="filter", placeholder=self._placeholder, compact=True)
+            yield FilterInput(id="filter", placeholder=self._placeholder, compact=True)
             yield Static(id="filter-summary", markup=False)
         yield Static(id="filter-problem", markup=False)
 

@@ -2,6 +2,7 @@
 
 import os
 import shlex
+import time
 
 import pytest
 from servers.installed import PROGRAM
@@ -29,5 +30,6 @@ def test_repeated_key_answers_only_the_dialog_that_was_drawn(window):
     window.wait_until_idle()
     assert "Save (y)" in window.shown
 
+    time.sleep(0.5)  # A quicker press would be a double tap.
     send(window, "y")
     window.wait_for("wrote ")

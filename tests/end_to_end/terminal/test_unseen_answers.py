@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 from end_to_end.support.tui.hint_following import confirm
+from end_to_end.support.tui.timed_keys import AFTER_A_LOOK, HELD, guard_held_keys, send_at
 from end_to_end.support.tui.writers import (
     NO_SPACE,
     WRITERS,
@@ -109,7 +110,7 @@ class Typist:
         self.before(kind, start)
 
 
-@pytest.mark.parametrize("accident", ["early y", "early enter", "word in progress"])
+@pytest.mark.parametrize("accident", ["early y", "early enter", "word in progress", "search", "held key"])
 @pytest.mark.parametrize("name", DIALOGS)
 def test_only_a_deliberate_answer_writes(project, disk, monkeypatch, name, accident):
     prepare, steps, kind, answer = DIALOGS[name]
@@ -119,7 +120,7 @@ def test_only_a_deliberate_answer_writes(project, disk, monkeypatch, name, accid
         before, typist = disk.read(), Typist(d, monkeypatch)
         if accident == "word in progress":
             typist.start_word(kind)
-        else:
+        elif accident.startswith("early "):
             typist.type_ahead(kind, accident.removeprefix("early "))
         await take_steps(d, steps[-1:])
         await d.until(lambda: d.shows(kind) or is_preview_cancelled(d))
@@ -130,13 +131,21 @@ def test_only_a_deliberate_answer_writes(project, disk, monkeypatch, name, accid
             await d.settle()
             assert not d.shows(kind)
             await take_steps(d, choose_steps_to_repeat(name))
+        if accident == "search":
+            d.hit("slash", *"registry", "down")
+        elif accident == "held key":
+            guard_held_keys(d, monkeypatch)
+            send_at(d, answer, -0.01, *HELD)
         await d.settle()
         assert d.shows(kind)
         assert disk.read() == before
 
         if kind is ExportScreen:
             await d.fill("report.md")
-        await d.press(answer)
+        if accident == "held key":
+            send_at(d, answer, AFTER_A_LOOK)
+        else:
+            await d.press(answer)
         await d.settle()
         assert disk.read() != before
 
@@ -382,6 +391,8 @@ def test_preview_that_opened_behind_an_editor_must_be_drawn_again(project, monke
     [
         (["slash", *"really", "ctrl+w", "tab", "y"], False),
         (["X", *"yanked"], False),
+        (["X", "backspace", "question_mark", "y"], False),
+        (["X", "y", "y"], True),
         (["slash", *"se", "y", "y"], True),
         (["slash", "down", "y"], True),
         (["f", "y"], True),
@@ -398,12 +409,13 @@ def test_word_for_a_field_that_a_dialog_has_kept_from_opening_is_no_answer(proje
     planted(project)(scenario)
 
 
-def test_slash_in_a_dialog_that_the_user_has_seen_does_not_disable_its_answer(project):
+@pytest.mark.parametrize(("key", "is_written"), [("slash", False), ("b", True)])
+def test_only_a_slash_starts_a_word_in_a_dialog_that_the_user_has_seen(project, key, is_written):
     async def scenario(d):
         await preview(d, WRITERS["fix"])
-        await hit(d, "slash", "y")
+        await hit(d, key, "y")
         await d.settle()
-        assert d.app.written
+        assert (bool(d.app.written), TEXT_IGNORED in d.text) == (is_written, not is_written)
 
     planted(project)(scenario)
 
