@@ -77,6 +77,9 @@ def send_random_keys(
             return ["r", *burst]  # Keep results arriving.
         return burst
 
+    def has_unread_keys() -> bool:
+        return app.is_running and (app.message_queue_size > 0 or app.key_order.next_key is not None)
+
     async def scenario(d: Driver) -> None:
         with set_rendering(enabled=True):
             while len(sent) < count:
@@ -89,7 +92,7 @@ def send_random_keys(
                     new_size = Size(*generator.choice(SIZES))
                     app.post_message(Resize(new_size, new_size))
                 # Let the app take the keys from its queue, but not wait for its widgets to handle them.
-                while app.is_running and app.message_queue_size:  # noqa: ASYNC110 - the queue has no event
+                while has_unread_keys():  # noqa: ASYNC110 - the queue has no event
                     await asyncio.sleep(0)
                 await asyncio.sleep(generator.choice((0, 0, 0.001, 0.02)))
                 assert app.is_running, (app.crash_reason, sent[-30:])
