@@ -21,6 +21,7 @@ MAX_MESSAGE_LENGTH: Final = 4096
 _MAX_LINE_LENGTH: Final = 900
 """The first line and the first hint fit in a message, even if every character takes two code units."""
 _MAX_LINES: Final = 40
+_MAX_LEADING_HINTS: Final = 5
 _MAX_CODES: Final = 20
 _MESSAGE_ESCAPES: Final = str.maketrans({"%": "%25", "\r": "%0D", "\n": "%0A"})
 _PROPERTY_ESCAPES: Final = _MESSAGE_ESCAPES | str.maketrans({":": "%3A", ",": "%2C"})
@@ -78,8 +79,11 @@ def _format_message(annotation: Annotation) -> str:
 def _iter_lines(annotation: Annotation) -> Iterator[str]:
     # The log shows no title, so the message repeats the code. No line starts with untrusted text.
     yield f"{annotation.code}: {annotation.message}"
-    yield from (f"help: {hint}" for hint in annotation.hints)
+    # Each root can have its own hint. Those must not push out the notes, which give the reason and count the roots.
+    hints = [f"help: {hint}" for hint in annotation.hints]
+    yield from hints[:_MAX_LEADING_HINTS]
     yield from (f"note: {note}" for note in annotation.notes)
+    yield from hints[_MAX_LEADING_HINTS:]
 
 
 def _measure(text: str) -> int:

@@ -173,6 +173,15 @@ class TestLimits:
         assert merged.message.split("\n")[1] == single.message.split("\n")[1] == "help: act"
         assert merged.message.endswith("more lines)")
 
+    def test_help_for_each_root_does_not_push_out_the_notes(self) -> None:
+        problems = {
+            f"r{number:02}": make_problem(severity=Severity.ERROR, hint=f"add {number}") for number in range(40)
+        }
+        (entry,) = annotate(*(make_file(problem, root=root) for root, problem in problems.items()))
+        assert entry.message.split("\n")[1] == "help: add 0 (for r00)"
+        assert list_notes(entry) == ["affects 40 roots: r00, r01, r02 and 37 more"]
+        assert "help: add 30 (for r30)" in entry.message
+
 
 class TestEscaping:
     @pytest.mark.parametrize("root", ["100%", "%0A%25", "a,line=9", "a::b", "::error::x", "a\n::error::x\r", " é=ü"])
