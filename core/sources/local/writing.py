@@ -191,6 +191,9 @@ def _read_index(path: Path, key: str) -> dict[str, Any]:
         return {key: {}}
     if not isinstance(document, dict) or not isinstance(document.get(key), dict):
         return {key: {}}
+    if key == "versions":
+        # Clients accept `null` for a version, so that version is listed.
+        document[key] |= {name: {} for name, entry in document[key].items() if entry is None}
     document[key] = {name: entry for name, entry in document[key].items() if isinstance(entry, dict)}
     return document
 

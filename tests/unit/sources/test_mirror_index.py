@@ -51,6 +51,8 @@ def test_unreadable_version_file_is_skipped(provider: MirroredProvider) -> None:
     assert list_versions(provider, DAMAGED) == ["1.0.0"]
 
 
-def test_listed_version_is_never_removed(provider: MirroredProvider) -> None:
+@pytest.mark.parametrize("entry", ["{}", "null"])
+def test_listed_version_is_never_removed(provider: MirroredProvider, entry: str) -> None:
     (provider.directory / "1.1.0.json").write_text('{"archives": {"linux_amd64": {"url": "deleted.zip"}}}')
-    assert list_versions(provider, '{"versions": {"1.1.0": {}}}') == ["1.0.0", "1.1.0"]
+    index = '{"versions": {"1.0.0": {}, "1.1.0": ' + entry + "}}"
+    assert list_versions(provider, index) == ["1.0.0", "1.1.0"]
