@@ -274,6 +274,7 @@ def test_apply_rejects_a_missing_journal_but_not_that_of_an_idle_job(backfilled:
     backfilled.backfill(*apply, expected=0)
     assert backfilled.files != before
     assert backfilled.request_count == 1
+    backfilled.backfill("--journal", "new.jsonl", expected=0)
 
 
 def test_limits_and_shards_split_work_and_journals_merge(
