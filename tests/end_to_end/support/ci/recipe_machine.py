@@ -160,6 +160,10 @@ class Machine:
     def break_clone(self) -> None:
         shutil.rmtree(self._remote)
 
+    def break_clone_after_earlier_audit(self) -> None:
+        git(self.directory, "clone", "--mirror", str(self._remote), f"clones/{self._remote.name}")
+        self.break_clone()
+
     def stop_package_index(self) -> None:
         del self.environment["PIP_FIND_LINKS"]
 

@@ -50,7 +50,13 @@ RECIPES = {
     "bot's branch": Recipe("renovate.md", "lockwarden fix --recursive", PASTED, NO_BASE | REGISTRY),
     "installation in a workflow": Recipe("renovate.md", "$GITHUB_PATH", (GITHUB,), CLONE, success=""),
     "daily bundle": Recipe("incidents.md", "lockwarden bundle", (GITHUB,), REGISTRY, success="exit code 0"),
-    "organisation": Recipe("organisations.md", "git clone", (SAVED_FILE,), CLONE | REGISTRY, Machine.list_repositories),
+    "organisation": Recipe(
+        "organisations.md",
+        "git clone",
+        (SAVED_FILE,),
+        {Machine.break_clone_after_earlier_audit: "repository-missing"} | REGISTRY,
+        Machine.list_repositories,
+    ),
     "air gap": Recipe(
         "air-gap.md",
         "--source ../providers",
