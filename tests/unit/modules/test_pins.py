@@ -74,3 +74,15 @@ def test_file_changed_since_listing_is_rejected(content: bytes) -> None:
     (call,) = parse_calls('module "a" {\n  source = "x.test/m"\n}\n')
     with pytest.raises(FileChangedError, match=r"main\.tf"):
         pin_file_sources(content, [(call, "x.test/n")])
+
+
+def test_only_a_replaced_version_tag_becomes_a_comment() -> None:
+    text = 'module "a" {\n  source = "x.test/m?ref=v1.0"\n}\nmodule "b" {\n  source = "x.test/m?ref=b" # v0.9\n}\n'
+    result = pin(text, {"a": "x.test/m?ref=a", "b": "x.test/m?ref=b"})
+    assert result.after.decode() == text.replace('v1.0"', 'a" # v1.0')
+    assert result.redacted_after == result.after
+
+
+def test_json_file_gets_no_comment() -> None:
+    text = '{"module": {"a": {"source": "x.test/m?ref=v1.0"}}}\n'
+    assert pin(text, {"a": "x.test/m?ref=a"}, "main.tf.json").after.decode() == text.replace("v1.0", "a")

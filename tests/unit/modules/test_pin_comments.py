@@ -1,0 +1,49 @@
+"""The comment that names the release of a pinned source."""
+
+from builders.tables import table
+
+from lockwarden.core.modules.model.pin_comments import find_version_tag, write_tag_comments
+
+
+@table("tag", ["v1", "v1.2.0", "1.2", "1.2.0-rc.1+build", "network/v1.2.0", "refs/tags/v1.2.0", "vpc-1.2.0"])
+@table("argument", ["ref", "depth=1&ref", "tag"])
+def test_version_tag_is_found(tag, argument):
+    assert find_version_tag(f"x.test/m?{argument}={tag.replace('+', '%2B').replace('/', '%2F')}&ref=v9") == tag
+
+
+@table("query", ["", "?ref=main", "?ref=1234567", "?ref=valid", "?tag=latest", "?x=v1.0", "?ref=v1.0%0Aa=1"])
+def test_other_refs_are_no_version_tag(query):
+    assert not find_version_tag(f"x.test/m{query}")
+
+
+@table(
+    ("before", "tag", "after"),
+    [
+        ('a = "@"\n', "v2", 'a = "@" # v2\n'),
+        ('a = "@"', "v2", 'a = "@" # v2'),
+        ('a = "@" \r\nb = 1\r\n', "v2", 'a = "@" # v2\r\nb = 1\r\n'),
+        ('m { a = "@" }\n', "v2", 'm { a = "@" } # v2\n'),
+        ('a = "@" /* x\ny */\n', "v2", 'a = "@" /* x\ny */ # v2\n'),
+        ('a = "@" \n', "", 'a = "@" \n'),
+        ('a = "@" # v1.0\n', "v2", 'a = "@" # v2\n'),
+        ('a = "@" # v1.0\n', "", 'a = "@"\n'),
+        ('a = "@" # v1.0 # ours\n', "v2", 'a = "@" # v2 # ours\n'),
+        ('a = "@" # v1.0 // ours\n', "", 'a = "@" // ours\n'),
+        ('a = "@" # v3.0 breaks DNS\n', "v2", 'a = "@" # v3.0 breaks DNS\n'),
+        ('a = "@"    # ours\n', "v2", 'a = "@"    # ours\n'),
+        ('# top\na = "@"\n  # v1.0\n', "v2", '# top\na = "@" # v2\n  # v1.0\n'),
+        ('a = "@"\nb = "${f("#")} long"\n', "v2", 'a = "@" # v2\nb = "${f("#")} long"\n'),
+        ('b = <<E\nx # y\nE\na = "@"\n', "v2", 'b = <<E\nx # y\nE\na = "@" # v2\n'),
+    ],
+)
+def test_comment_is_added_updated_or_removed(before, tag, after):
+    assert write_tag_comments(before, {before.index('@"') + 2: tag}) == after
+
+
+SEPARATE = 'z = 10 # z\ny = 1  # y\na = "@@@"\nb = 1 // b\nc = 1\nd = 1  # d\n'
+ALIGNED = 'z = 10    # z\ny = 1     # y\na = "@@@" # v2\nb = 1     // b\nc = 1\nd = 1  # d\n'
+
+
+@table(("before", "tag", "after"), [(SEPARATE, "v2", ALIGNED), (ALIGNED, "", SEPARATE)])
+def test_adjacent_comments_are_aligned_as_by_fmt(before, tag, after):
+    assert write_tag_comments(before, {before.index('@"') + 2: tag}) == after
