@@ -50,7 +50,11 @@ _LASTING_FAILURES: Final = (
     "repository not found",
 )
 """The host has responded, although Git may add a message about the connection."""
-_SSH_FAILURE: Final = re.compile(r"ssh: |kex_exchange|Host key verification failed|\S+: Permission denied \(")
+_SSH_FAILURE: Final = re.compile(
+    r"ssh: |(?:kex|ssh)_exchange|Host key verification failed|(?:\S+: )?Permission denied \("
+    r"|Unable to negotiate with |Bad owner or permissions on |Connection (?:closed|reset|timed out) (?:by|during) "
+)
+"""The start of OpenSSH's own errors. Other lines may come from the user's SSH command, and contain secrets."""
 _HTTP_STATUS: Final = re.compile(r"returned error: (\d{3})")
 _LOGIN_FAILURES: Final = ("could not read username", "could not read password", "authentication failed")
 """Git reports HTTP 401 with these messages instead of the status."""
@@ -121,11 +125,7 @@ def describe_git_error(error: GitError | ToolError, timeout_hint: str) -> Unreso
 
 
 def log_git_failure(result: GitOutput, operation: str, environ: Mapping[str, str]) -> None:
-    """Git's own message does not say why SSH failed, so the known messages of SSH are logged too."""
     LOG.debug("git could not %s: %s", operation, _extract_message(result, environ))
-    for line in result.stderr.splitlines():
-        if _SSH_FAILURE.match(line):
-            LOG.debug("SSH failed: %s", _redact(line, environ))
 
 
 def find_http_status(result: GitOutput) -> int | None:
@@ -149,7 +149,10 @@ def find_login_prompt(result: GitOutput) -> str:
 
 
 def _extract_message(result: GitOutput, environ: Mapping[str, str]) -> str:
-    return extract_git_message(replace(result, stderr=_redact(_select_own_message(result.stderr), environ)))
+    # If SSH fails, Git says only that it could not read from the remote repository.
+    ssh_failure = next(filter(_SSH_FAILURE.match, result.stderr.splitlines()), "")
+    message = ssh_failure or _select_own_message(result.stderr)
+    return extract_git_message(replace(result, stderr=_redact(message, environ)))
 
 
 def _select_own_message(stderr: str) -> str:
