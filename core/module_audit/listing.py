@@ -1,7 +1,7 @@
 """List the module calls of the configurations named on the command line."""
 
 from collections.abc import Iterable
-from functools import reduce
+from functools import partial, reduce
 from pathlib import Path
 from typing import Final
 
@@ -46,6 +46,7 @@ def _list_root_module(path: str, finder: ContextFinder, *, both_clients: bool) -
                 client=client,
                 environ=finder.environ,
                 placement=placement,
+                skips_copy=partial(model.downloads.skips_copy, real_path),
             )
             for placement in model.list_placements(real_path)
         )

@@ -16,6 +16,7 @@ from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
 
 
 class LoadedModules(Struct, frozen=True, kw_only=True):
@@ -56,9 +57,11 @@ def load_modules(
     *,
     recursive: bool = False,
     is_selected: Callable[[Path], bool] = lambda _: True,
+    keeps_to_directories: bool = False,
 ) -> LoadedModules:
     """Load the root modules and their module locks for `check` and its hook.
 
+    With `keeps_to_directories`, the directories among `paths` limit the search for the calls of changed entries.
     Blocks, but does not use the network. Raises InputError, ModuleLockError, GitError or ToolError.
     """
     search_roots = () if paths.lock_files is None or not recursive else paths.lock_files or (".",)
@@ -68,8 +71,11 @@ def load_modules(
     # A hook names the module lock if the commit changes it. The other calls are dropped before any policy is loaded.
     cache: dict[object, LoadedModuleLock] = {}
     named_locks = [load_module_lock(directory, finder, cache=cache) for directory in paths.module_locks]
+    scopes = []
+    if keeps_to_directories:
+        scopes = [Path(path) for path in paths.lock_files or () if is_directory(path)]
     for loaded_lock in named_locks:
-        listings = (*listings, *find_calls_of_changed_entries(loaded_lock, listings, finder))
+        listings = (*listings, *find_calls_of_changed_entries(loaded_lock, listings, finder, scopes))
 
     self_approval = {
         # Keyed by directory, in the same form as `listing.path`.

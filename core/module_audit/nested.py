@@ -144,7 +144,9 @@ def _expand_calls(
         if content is None:
             parents.append(listed)
         elif isinstance(content, Unresolved):
-            parents.append(replace(listed, download_failure=content.reason))
+            parents.append(
+                replace(listed, download_failure=content.reason, is_package_unavailable=content.is_unavailable)
+            )
         elif len(children) + len(content.calls) > capacity:
             reason = (
                 f"the configuration exceeds the limit of {MAX_CALLS} module calls or {_MAX_DEPTH} levels of "

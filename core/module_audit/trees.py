@@ -66,6 +66,7 @@ class PackageTrees:
 
     def __init__(self, network: Network, store: PackageStore, runtime: Runtime, options: AuditOptions) -> None:
         self.hosts = ModuleHosts()
+        self.environ = runtime.environ
         self._network = network
         self._store = store
         self._git = GitPackages(UserGit.from_runtime(runtime))
@@ -163,6 +164,7 @@ class PackageTrees:
             return Unresolved(
                 reason=f"the module archive has changed on the server: expected {revision}, got {digest}",
                 hint=_OLD_ARCHIVE_HINT,
+                absent=True,
             )
         if await self._store.unpack(expected, directory, kind=package.kind) is None:
             return Unresolved(

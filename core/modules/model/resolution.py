@@ -82,7 +82,7 @@ class Unresolved(Struct, frozen=True, kw_only=True):
     reason: str
     hint: str
     absent: bool = False
-    """True if the server reported that the module does not exist, as opposed to a failed or skipped request."""
+    """True if the server reported that the module or its revision does not exist, unlike a failed request."""
     unreachable: bool = False
     """True if the failure applies to every module on the host."""
     unsupported: bool = False
@@ -95,6 +95,16 @@ class Unresolved(Struct, frozen=True, kw_only=True):
     """Whether the host was unavailable or rejected the login. HTTP 403 is an outage only as a rate limit."""
     is_not_archive: bool = False
     """Whether the download was not a whole archive, as with a maintenance page."""
+
+    @property
+    def is_failed_request(self) -> bool:
+        """A refusal counts too, because a login can end it. No later run resolves an unsupported source."""
+        return self.is_outage or (bool(self.host) and not self.unsupported)
+
+    @property
+    def is_unavailable(self) -> bool:
+        """Whether another machine, with its own network and logins, may get the module."""
+        return not self.absent and (self.is_failed_request or self.is_not_archive)
 
 
 def build_git_request(source: RemoteSource) -> GitRepository | Unresolved:

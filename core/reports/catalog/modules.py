@@ -39,6 +39,7 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "`.terraform/modules/modules.json` lists the module as installed, but the module's directory does not exist.",
         "Run `terraform init` or `tofu init` to reinstall the module.",
         severity=Severity.ERROR,
+        severity_note="This error becomes a warning in a Git hook, if CI is still to come.",
     ),
     ProblemCode.MODULE_OTHER_SOURCE: ProblemDescription(
         "module from another source",
@@ -67,7 +68,8 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "module moved",
         "The module's `source` no longer points to the locked revision, for example because a Git tag was moved.",
         "Review the module with `lockwarden modules --diff`. To accept the update, remove the module's entry from "
-        "`.lockwarden/modules.hcl` and run `lockwarden modules --lock`.",
+        "`.lockwarden/modules.hcl`, run `terraform get -update` (or `tofu get -update`), then run "
+        "`lockwarden modules --lock`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_UPGRADED: ProblemDescription(
@@ -85,6 +87,8 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Delete the installed copy of the module and run `init` again. If the files still do not match, the "
         "upstream module may have changed.",
         severity=Severity.ERROR,
+        severity_note="This error becomes a warning in a Git hook, if CI is still to come and your own change does not "
+        "edit the module's entry.",
     ),
     ProblemCode.MODULE_NOT_COMPARED: ProblemDescription(
         "module not compared",
@@ -97,8 +101,8 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "module relocked",
         "The module's `source` is unchanged, but its revision or file hashes in `.lockwarden/modules.hcl` "
         "were edited. Such an edit can hide that a Git tag was moved.",
-        "Review the module with `lockwarden modules --diff`. If the new content is expected, a maintainer must "
-        "merge the change despite the failing check.",
+        "Review the module with `lockwarden modules --diff --base REV`, where `REV` is the base of the check. If the "
+        "new content is expected, a maintainer must merge the change despite the failing check.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MODULE_UNLOCKED: ProblemDescription(
@@ -107,6 +111,8 @@ MODULES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Restore the module's entry in `.lockwarden/modules.hcl`, or remove the `module` block from the "
         "configuration too.",
         severity=Severity.ERROR,
+        severity_note="This error becomes a warning in a Git hook, if CI is still to come and the call is in an "
+        "unedited directory without a backend or a tracked lock file.",
     ),
     ProblemCode.MODULE_LOCK_FALSE: ProblemDescription(
         "module lock mismatch",

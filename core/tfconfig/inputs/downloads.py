@@ -88,7 +88,9 @@ class MountedFiles:
 class DownloadedModules:
     """The results of a run's module downloads."""
 
-    def __init__(self) -> None:
+    def __init__(self, skipped_copies: frozenset[tuple[Path, str]] = frozenset()) -> None:
+        self.skipped_copies = skipped_copies
+        """The installed modules that count as not installed, each by its root and its key."""
         self.replace_floating = False
         """Whether to download the installed modules whose call follows the latest version, as a fresh `init` does."""
         self.replace_installed = False
@@ -101,6 +103,10 @@ class DownloadedModules:
     @property
     def has_results(self) -> bool:
         return bool(self.directories or self.failures)
+
+    def skips_copy(self, root: Path, key: str) -> bool:
+        """Return whether an installed module is skipped, or is nested in one that is."""
+        return any(root == other and f"{key}.".startswith(f"{parent}.") for other, parent in self.skipped_copies)
 
     def add_package(self, files: PackageFiles) -> Path:
         """Add a package and return its directory."""

@@ -1,9 +1,12 @@
-"""CI, `check`, the hook, `modules` and the TUI give one answer about the module lock, or the table says why not."""
+"""CI, `check`, the hook, `modules` and the TUI give one answer about the module lock, or the table says why not.
+
+The column `hook` asks for JSON. The column `git` is the hook as Git runs it, which knows that CI is still to come.
+"""
 
 import pytest
 from end_to_end.support.modules.module_checks import GIT, LOCK, edit_locked_files, install_modules
 from end_to_end.support.modules.module_packages import call
-from end_to_end.support.modules.module_team import FROM_CHANGE, registry_call, summarize
+from end_to_end.support.modules.module_team import FROM_CHANGE, registry_call, summarize, summarize_text
 
 EXACT, RANGE, PARENT = registry_call("vpc"), registry_call("vpc", "~> 1.0"), registry_call("eks")
 PASSES = (0, set())
@@ -18,6 +21,14 @@ def is_incomplete(code):
     return 3, {f"module-{code}"}
 
 
+def warns(code):
+    return 0, {f"module-{code}"}
+
+
+def in_hooks(answer, reason):
+    return dict.fromkeys(("hook", "git"), (answer, reason))
+
+
 def row(ci, **differences):
     """Add a situation with CI's answer. Each column that differs has its own answer and the reason."""
 
@@ -30,6 +41,8 @@ def row(ci, **differences):
 
 EDITED_COPY = (fails("changed"), "CI has no installed copy")
 ONLY_ON_THE_LAPTOP = dict.fromkeys(("check", "hook", "modules", "tui"), EDITED_COPY)
+UNREVIEWED_FILES = (fails("changed"), "CI cannot notice that the change locks other files than its author has")
+LEFT_TO_CI = "it only warns about what CI cannot see or will check again"
 NO_PARENT = "the hook downloads no unchanged parent in another root"
 ONLY_CALLS = (PASSES, "it lists calls, not entries")
 NO_POLICY = "it ignores `from_change`, so that its diff starts at the base's entry"
@@ -61,13 +74,20 @@ def bump_beside_the_old_copy(team):
     team.install("dev", "vpc", "1.0.0")
 
 
-@row(PASSES, **ONLY_ON_THE_LAPTOP)
+@row(PASSES, **ONLY_ON_THE_LAPTOP, git=UNREVIEWED_FILES)
 def bump_beside_an_edited_copy(team):
     bump(team)
     team.install("dev", "vpc", "1.1.0", is_edited=True)
 
 
-@row(PASSES, **ONLY_ON_THE_LAPTOP)
+@row(PASSES, **ONLY_ON_THE_LAPTOP, git=(warns("changed"), LEFT_TO_CI))
+def edited_copy_of_an_unchanged_entry(team):
+    team.start(EXACT)
+    team.install("dev", "vpc", is_edited=True)
+    team.write({"dev/outputs.tf": ""})
+
+
+@row(PASSES, **ONLY_ON_THE_LAPTOP, git=(warns("changed"), LEFT_TO_CI))
 def prerelease_that_init_keeps(team):
     team.start(registry_call("vpc", ">= 1.0.0-beta"))
     team.publish("vpc", "1.0.0-rc1")
@@ -88,7 +108,7 @@ def accepted_release(team, dev=RANGE):
     team.relock("vpc")
 
 
-@row(PASSES, hook=(fails("relocked"), NO_PARENT))
+@row(PASSES, **in_hooks(fails("relocked"), NO_PARENT))
 def accepted_nested_release(team):
     accepted_release(team, PARENT)
 
@@ -135,6 +155,14 @@ def deleted_entry_that_another_root_uses(team):
     team.drop("vpc")
 
 
+@row(fails("unlocked"), git=(warns("unlocked"), LEFT_TO_CI), tui=(PASSES, "it shows only `dev`"))
+def deleted_entry_that_an_example_uses(team):
+    team.write({"example/main.tf": EXACT})
+    team.start(EXACT)
+    team.root("dev", "")
+    team.drop("vpc")
+
+
 @row(fails("unlocked"))
 def deleted_module_lock(team):
     team.start(EXACT)
@@ -147,7 +175,7 @@ def deleted_entry_with_from_change(team):
     deleted_entry_that_another_root_uses(team)
 
 
-@row(fails("unlocked"), hook=(PASSES, NO_PARENT))
+@row(fails("unlocked"), **in_hooks(PASSES, NO_PARENT))
 def deleted_nested_entry(team):
     team.start(PARENT)
     team.drop("vpc")
@@ -197,14 +225,14 @@ def merged_moved_tag_in_no_checked_root(team):
 NOT_INHERITED = "CI trusts its base, but the hook inherits no merged entry"
 
 
-@row(PASSES, hook=(fails("relocked"), NOT_INHERITED))
+@row(PASSES, **in_hooks(fails("relocked"), NOT_INHERITED))
 def merged_moved_tag_in_a_checked_root(team):
     relocked_moved_tag(team)
     team.write({"dev/outputs.tf": ""})
     team.merge_from_main()
 
 
-@row(PASSES, hook=(fails("lock-false"), NOT_INHERITED))
+@row(PASSES, **in_hooks(fails("lock-false"), NOT_INHERITED))
 def merged_false_entry(team):
     false_entry(team)
     team.merge_from_main()
@@ -220,7 +248,7 @@ def large_module(team):
     assert (result.code, result.err.count("warning")) == (0, 1)
 
 
-@row(PASSES, **ONLY_ON_THE_LAPTOP)
+@row(PASSES, **ONLY_ON_THE_LAPTOP, git=UNREVIEWED_FILES)
 def edited_large_module(team):
     large_module(team)
     team.install("dev", "vpc", is_edited=True)
@@ -239,7 +267,7 @@ def linked_directory(team):
     assert "example.link" in team.read_lock()
 
 
-@row(PASSES, **ONLY_ON_THE_LAPTOP)
+@row(PASSES, **ONLY_ON_THE_LAPTOP, git=UNREVIEWED_FILES)
 def redirected_link(team):
     linked_directory(team)
     link = team.top / "dev/.terraform/modules/vpc/example.link"
@@ -250,7 +278,7 @@ def redirected_link(team):
 @pytest.mark.parametrize(("prepare", "ci", "differences"), TABLE)
 def test_every_way_in_gives_the_answer_of_ci(module_team, prepare, ci, differences):
     prepare(module_team)
-    answers = {"hook": summarize(module_team.run_hook())}
+    answers = {"hook": summarize(module_team.run_hook()), "git": summarize_text(module_team.run_git_hook())}
     module_team.commit()
     answers |= {
         "ci": summarize(module_team.run_ci()),

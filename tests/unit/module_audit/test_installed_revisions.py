@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import os
+import subprocess
 from pathlib import Path
 
 import pytest
+from fakes.git_commands import git, prepare_repository
 
 from lockwarden.core.module_audit.compare import read_installed_commit
 
@@ -33,7 +35,7 @@ def test_commit_is_read_only_from_git_directory(tmp_path: Path, files: dict[str,
         path = tmp_path / ".git" / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
-    assert read_installed_commit(tmp_path) == commit
+    assert read_installed_commit(tmp_path, {}) == commit
 
 
 def test_symlinks_and_special_files_are_ignored(tmp_path: Path) -> None:
@@ -44,12 +46,41 @@ def test_symlinks_and_special_files_are_ignored(tmp_path: Path) -> None:
     for path in (linked, special):
         path.mkdir()
     (linked / ".git").symlink_to(target)
-    assert read_installed_commit(linked) == ""
+    assert read_installed_commit(linked, {}) == ""
     (special / ".git" / "HEAD").mkdir(parents=True)
-    assert read_installed_commit(special) == ""
+    assert read_installed_commit(special, {}) == ""
     (special / ".git" / "HEAD").rmdir()
     (special / ".git" / "HEAD").symlink_to(target / "HEAD")
-    assert read_installed_commit(special) == ""
+    assert read_installed_commit(special, {}) == ""
     (special / ".git" / "HEAD").unlink()
     os.mkfifo(special / ".git" / "HEAD")
-    assert read_installed_commit(special) == ""
+    assert read_installed_commit(special, {}) == ""
+
+
+def test_commit_is_read_from_a_reftable(tmp_path: Path) -> None:
+    try:
+        git(tmp_path, "init", "--ref-format=reftable")
+    except subprocess.CalledProcessError:
+        pytest.skip("this Git has no reftables")
+    assert read_installed_commit(tmp_path, os.environ) == ""
+    git(
+        tmp_path,
+        "-c",
+        "user.name=Ada",
+        "-c",
+        "user.email=ada@example.test",
+        "commit",
+        "--allow-empty",
+        "--message=First",
+    )
+    assert read_installed_commit(tmp_path, os.environ) == git(tmp_path, "rev-parse", "HEAD").strip()
+
+
+def test_broken_reftable_does_not_get_the_commit_of_the_repository_around_it(tmp_path: Path) -> None:
+    prepare_repository(tmp_path)
+    git(tmp_path, "commit", "--allow-empty", "--message=First")
+    package = tmp_path / "package"
+    (package / ".git").mkdir(parents=True)
+    (package / ".git" / "HEAD").write_text("ref: refs/heads/.invalid\n")
+    assert read_installed_commit(package, os.environ) == ""
+    assert read_installed_commit(package, {"PATH": str(package)}) == ""

@@ -46,6 +46,11 @@ def summarize(result):
     return result.code, {problem["code"] for problem in list_problems(result)}
 
 
+def summarize_text(result):
+    """Like `summarize`, for a text report and the hook's warnings."""
+    return result.code, set(re.findall(r"(?:error|warning)\[(module-[a-z-]+)\]", result.out + result.err))
+
+
 @dataclass
 class ModuleTeam:
     top: Path
@@ -54,7 +59,8 @@ class ModuleTeam:
     upstream: Repository
     releases: dict = field(default_factory=dict)
     down: str = ""
-    """Requests whose path has this text get a server error."""
+    """Requests whose path has this text get `down_status`."""
+    down_status: int = 503
     requested: list = field(default_factory=list)
 
     def __post_init__(self):
@@ -70,7 +76,7 @@ class ModuleTeam:
     def _respond(self, host, path, headers):
         self.requested.append(path)
         if self.down and self.down in path:
-            return Response(status=503)
+            return Response(status=self.down_status)
         if path.startswith("/vpc.git/"):
             return self.upstream.respond(path)
         if not path.startswith("/m/"):
@@ -153,6 +159,13 @@ class ModuleTeam:
         names = self.git("diff", "--cached", "--name-only", "--diff-filter=d").split()
         self.requested.clear()
         return self.run("check", "--modules", "--names-follow", "--base=HEAD", "--format=json", "--", *names)
+
+    def run_git_hook(self, *arguments, **variables):
+        """Run the hook as Git does: with a text report, without file names, and with Git's variable."""
+        self.git("add", "--all")
+        self.requested.clear()
+        hook = ("check", "--modules", "--names-follow", "--base=HEAD", *arguments)
+        return self.lockwarden.run(*hook, folder=self.top, **{"GIT_INDEX_FILE": ".git/index", **variables})
 
     def run_tui(self, *keys, base="main"):
         """Press the keys on the modules screen of `dev`, and summarize what it then lists."""

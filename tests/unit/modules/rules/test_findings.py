@@ -15,7 +15,11 @@ from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKin
 from lockwarden.core.modules.model.module_lock import LockComparison, LockedModule
 from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.modules.rules.findings import RELOCKED_HINT, collect_module_findings, compute_module_exit_code
+from lockwarden.core.modules.rules.findings import (
+    collect_module_findings,
+    compute_module_exit_code,
+    suggest_reviewing_relock,
+)
 from lockwarden.core.modules.rules.review import LockReview, ModuleReview, map_module_paths
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.status import get_status_for_exit_code
@@ -319,4 +323,4 @@ def test_relock_needs_a_maintainer_only_if_no_release_can_explain_it(resolution,
     in_range = replace(PLAIN.classification, kind="registry")
     call = replace(PLAIN, classification=in_range, lock_change=change, resolution=resolution)
     hints = {item.code: item.hint for item in collect_module_findings(call)}
-    assert (hints["module-relocked"] == RELOCKED_HINT) == needs_maintainer
+    assert (hints["module-relocked"] == suggest_reviewing_relock(change)) == needs_maintainer

@@ -1,0 +1,42 @@
+"""The warnings of the modules hook are short, and name each problem code."""
+
+from builders.module_listings import make_module_listing
+
+from lockwarden.core.modules.rules.before_ci import ModuleWarning, WarningCase
+from lockwarden.core.reports.modules.text_warnings import render_module_warnings
+from lockwarden.core.values import ProblemCode
+
+CODES = {
+    WarningCase.INSTALLED_COPY: ("module-changed", "module-missing", "module-not-compared", "module-other-source"),
+    WarningCase.NOT_VERIFIED: ("module-unresolved", "module-lock-unchecked", "module-relocked"),
+    WarningCase.EXAMPLE: ("module-unlocked",),
+}
+ROOTS = [f"live/root{number:02}" for number in range(15)]
+LISTED = make_module_listing().calls[0]
+WARNINGS = [
+    ModuleWarning(case=case, root=root, listed=LISTED, code=ProblemCode(code), message=f"about {root}\x1b[2J\n")
+    for root in ROOTS
+    for case, codes in CODES.items()
+    for code in codes
+]
+
+
+def test_every_code_in_fifteen_roots_fits_on_a_screen():
+    text = render_module_warnings(WARNINGS, verbose=False)
+    assert len(text.splitlines()) <= 21
+    assert all(text.count(f"warning[{code}]") == 1 for codes in CODES.values() for code in codes)
+    assert "15 calls in 15 roots: live/root00, live/root01, live/root02 and 12 more" in text
+    assert "\x1b" not in text
+
+
+def test_verbose_names_every_root():
+    text = render_module_warnings(WARNINGS, verbose=True)
+    assert text.count("warning[") == len(WARNINGS)
+    assert all(f"in the root {root}" in text for root in ROOTS)
+
+
+def test_only_the_cases_that_occur_get_a_hint():
+    heading, location, hint = render_module_warnings(WARNINGS[:1], verbose=False).splitlines()
+    assert heading.startswith("warning[module-changed]: module registry: ")
+    assert location.startswith("  --> infra/main.tf:3")
+    assert ".terraform/modules" in hint
