@@ -17,7 +17,7 @@ _TAG_COMMENT: Final = re.compile(rf"# {_VERSION_TAG}[ \t]*(?P<other>(?:#|//).*)?
 
 
 class _LineEnd(NamedTuple):
-    """What follows the last token of a line."""
+    """The whitespace and the comment after the last token of a line."""
 
     span: Span
     """From the end of the code to the line break."""
@@ -40,13 +40,13 @@ def write_tag_comments(text: str, tags: Mapping[int, str]) -> str:
     line_ends = _find_line_ends(text)
     pinned_lines = []
     for offset, tag in tags.items():
-        # After the source, a `/* … */` comment can go on for several lines.
+        # The source's line can end on a later line, after a `/* … */` comment.
         number = next(number for number, line_end in line_ends.items() if line_end.span[0] >= offset)
         pinned_lines.append(number)
         line_end = line_ends[number]
         line_ends[number] = line_end._replace(comment=_choose_comment(line_end.comment, tag))
 
-    edits = {}
+    edits: dict[Span, str] = {}
     for number in pinned_lines:
         # `terraform fmt` aligns the comments of adjacent lines. A line without a comment separates two groups.
         above, below = _list_commented(line_ends, number, -1), _list_commented(line_ends, number, 1)
@@ -77,8 +77,10 @@ def _choose_comment(comment: str, tag: str) -> str:
 def _list_commented(line_ends: Mapping[int, _LineEnd], number: int, step: int) -> list[_LineEnd]:
     """Return the adjacent lines that end with a comment, in one direction."""
     found = []
-    while (line_end := line_ends.get(number := number + step)) and line_end.comment:
-        found.append(line_end)
+    number += step
+    while number in line_ends and line_ends[number].comment:
+        found.append(line_ends[number])
+        number += step
     return found
 
 
@@ -90,7 +92,7 @@ def _align(group: list[_LineEnd]) -> dict[Span, str]:
 def _find_line_ends(text: str) -> dict[int, _LineEnd]:
     """Return the end of each line that has code, by line number. The lexer knows which `#` is in a string."""
     scanner = ConfigScanner(text)
-    line_ends = {}
+    line_ends: dict[int, _LineEnd] = {}
     number, counted = 1, 0
     while True:
         token = scanner.next()

@@ -49,7 +49,7 @@ class ModuleWarning(Struct, frozen=True, kw_only=True):
 
 def find_bad_copies(review: ModuleReview) -> list[ModuleWarning]:
     """Return a warning for each installed copy that the hook should replace with the upstream module."""
-    warnings = []
+    warnings: list[ModuleWarning] = []
     for listing in review.listings:
         blocking = [listed for listed in listing.calls if _locks_unreviewed_files(listed)]
         for listed in listing.calls:
@@ -110,7 +110,7 @@ def _is_only_for_example(listed: ListedCall, unlocked: Sequence[ListedCall]) -> 
 
 
 def _is_failed_lookup(listed: ListedCall, finding: ModuleFinding) -> bool:
-    # Whoever edits an entry needs access to its source anyway.
+    # The author of an entry must verify it, and has needed access to its source to lock it.
     if _is_own_edit(listed):
         return False
     if finding.code is ProblemCode.MODULE_LOCK_UNCHECKED:
