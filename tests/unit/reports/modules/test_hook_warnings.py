@@ -3,7 +3,7 @@
 from builders.module_listings import make_module_listing
 
 from lockwarden.core.modules.rules.before_ci import ModuleWarning, WarningCase
-from lockwarden.core.reports.modules.text_warnings import render_module_warnings
+from lockwarden.core.reports.text.module_warnings import render_module_warnings
 from lockwarden.core.values import ProblemCode
 
 CODES = {
