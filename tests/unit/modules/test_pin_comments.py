@@ -31,6 +31,7 @@ def test_other_refs_are_no_version_tag(query):
         ('a = "@" # v1.0 // ours\n', "", 'a = "@" // ours\n'),
         ('a = "@" # v3.0 breaks DNS\n', "v2", 'a = "@" # v3.0 breaks DNS\n'),
         ('a = "@"    # ours\n', "v2", 'a = "@"    # ours\n'),
+        ('a = "@@@" # ours\nb = 1 # b\n', "v2", 'a = "@@@" # ours\nb = 1     # b\n'),
         ('# top\na = "@"\n  # v1.0\n', "v2", '# top\na = "@" # v2\n  # v1.0\n'),
         ('a = "@"\nb = "${f("#")} long"\n', "v2", 'a = "@" # v2\nb = "${f("#")} long"\n'),
         ('b = <<E\nx # y\nE\na = "@"\n', "v2", 'b = <<E\nx # y\nE\na = "@" # v2\n'),

@@ -48,6 +48,7 @@ def make_review(*calls):
         ({"lock_comparison": EDITED}, ["module-changed"]),
         ({"lock_comparison": EDITED, "lock_change": MERGED}, ["module-changed"]),
         ({"lock_comparison": EDITED, "lock_change": ADDED}, []),
+        ({"lock_comparison": EDITED, "lock_change": ADDED, "resolution": DOWN}, []),
         ({"lock_comparison": UNREADABLE}, ["module-not-compared"]),
         ({"lock_comparison": UNREADABLE, "lock_change": ADDED}, []),
         ({"installed": InstalledState.MISSING, "lock_change": ADDED}, ["module-missing"]),
