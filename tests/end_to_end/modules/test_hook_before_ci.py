@@ -229,6 +229,11 @@ class TestExample:
         (team.top / LOCK).unlink()
         assert run_hook(team, *arguments) == answer(1, "unlocked")
 
+    def test_search_covers_each_directory_in_args(self, team):
+        team.write({"prod/inner/main.tf": BACKEND + EXACT})
+        self.remove_module(team)
+        assert run_hook(team, "dev", "prod", "--", LOCK) == answer(1, "unlocked")
+
     def test_search_keeps_to_the_directories_in_args(self, team):
         team.write({"example/backend.tf": BACKEND})
         self.remove_module(team)
