@@ -1,4 +1,4 @@
-"""Render the Diff tab. Every hash line has its result, and runs of good lines are folded."""
+"""Render the Diff tab. Every hash line has its result, and runs without a fault of their own are folded."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby, islice
@@ -7,7 +7,7 @@ from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.reports.model.concerns import list_phrases
+from lockwarden.core.reports.model.concerns import Attention, list_phrases
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.review.editing.writing import find_unsaved_decisions
@@ -127,16 +127,34 @@ def _render_title(overview: Overview, diff: EntryDiff, width: int) -> Iterator[C
 def _render_rows(
     rows: Sequence[DiffRow], width: int, *, is_unfolded: bool, is_below_table: bool = False
 ) -> Iterator[Content]:
+    if not is_unfolded:
+        rows = list(_gather_unpinned(rows))
     for _, same_kind in groupby(rows, key=lambda row: (row.sign, row.is_foldable, row.result, row.old_version)):
         run = list(same_kind)
         if run[0].is_foldable and len(run) >= _MIN_FOLDED and not is_unfolded:
             text = f"    … {len(run)} hashes{_describe_run(run[0])}"
-            yield from wrap_hanging(
-                _render_gutter(run[0]), render_plain(text, _SIGN_STYLES.get(run[0].sign, QUIET)), width
-            )
+            yield from wrap_hanging(_render_gutter(run[0]), render_plain(text, _get_text_style(run[0])), width)
         else:
             for row in run:
                 yield from _render_row(row, width, is_below_table=is_below_table)
+
+
+def _gather_unpinned(rows: Sequence[DiffRow]) -> Iterator[DiffRow]:
+    """Move the hashes that only lack a pinned key below their neighbours, so that they fold into one line.
+
+    Each planted hash would otherwise split the run, and the red lines in between would push it off a small screen.
+    """
+    for _, neighbours in groupby(rows, key=lambda row: (row.sign, row.result is None)):
+        yield from sorted(neighbours, key=lambda row: row.only_lacks_pin)
+
+
+def _get_text_style(row: DiffRow) -> str:
+    # Green would suggest a pass. Bold is left to the hashes that have a fault of their own.
+    if row.only_lacks_pin:
+        return ATTENTION[Attention.FAILED].style
+    if row.result is not None and _is_problem(row.result) and row.sign is not Sign.REMOVED:
+        return "bold"
+    return _SIGN_STYLES.get(row.sign, QUIET)
 
 
 def _describe_run(row: DiffRow) -> str:
@@ -164,14 +182,12 @@ def _is_problem(result: HashResult) -> bool:
 
 def _render_row(row: DiffRow, width: int, *, is_below_table: bool = False) -> Iterator[Content]:
     gutter = _render_gutter(row)
-    text_style = _SIGN_STYLES.get(row.sign, QUIET)
+    text_style = _get_text_style(row)
     note, note_style = "", QUIET
     if row.result is not None:
         note = ", ".join(filter(None, (row.result.text, row.platform)))
         if _is_problem(row.result):
             note_style = f"bold {get_result_indicator(row.result).style}"
-        if _is_problem(row.result) and row.sign is not Sign.REMOVED:
-            text_style = "bold"  # Green would suggest a pass.
     elif row.old_version is not None:
         note = f"version {row.old_version}"
     if not note:

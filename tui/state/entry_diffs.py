@@ -23,6 +23,10 @@ from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.session import Session
 
 _ONLY_A_HASH: Final = re.compile(r'\s*"[^"]*",?\s*␍?')
+_FOLDABLE_RESULTS: Final = frozenset(
+    {HashResult.CONFIRMED, HashResult.REPORTED, HashResult.PENDING, HashResult.KEY_NOT_PINNED}
+)
+"""A new key fails all of a release's hashes alike. A planted hash has another result, and must stand out from them."""
 
 
 class DiffRow(NamedTuple):
@@ -36,12 +40,16 @@ class DiffRow(NamedTuple):
 
     @property
     def is_foldable(self) -> bool:
-        """Whether the line has one hash and nothing else, and that hash is no problem."""
+        """Whether the line has one hash and nothing else, and that hash has no fault of its own."""
         if not _ONLY_A_HASH.fullmatch(self.text):
             return False
         if self.result is None:
             return self.old_version is not None
-        return self.result in {HashResult.CONFIRMED, HashResult.REPORTED, HashResult.PENDING}
+        return self.result in _FOLDABLE_RESULTS
+
+    @property
+    def only_lacks_pin(self) -> bool:
+        return self.is_foldable and self.result is HashResult.KEY_NOT_PINNED
 
 
 class EntryDiff(Struct, frozen=True, kw_only=True):
@@ -185,5 +193,7 @@ def _describe_line(
         results = [(result, row) for result, row in results if not row.locked]  # The others were only moved.
     if not results:
         return DiffRow(sign, text)
-    result, row = min(results, key=lambda pair: pair[0].attention or Attention.PASSED)
+    # On a line with several hashes, the new key must not hide a planted one.
+    own_faults_first = sorted(results, key=lambda pair: pair[0] is HashResult.KEY_NOT_PINNED)
+    result, row = min(own_faults_first, key=lambda pair: pair[0].attention or Attention.PASSED)
     return DiffRow(sign, text, result, row.label if row.platforms else "")

@@ -1,4 +1,4 @@
-"""The Diff tab: every hash line has a result, and only lines without a problem are folded."""
+"""The Diff tab: every hash line has a result, and only lines without a fault of their own are folded."""
 
 import pytest
 from builders.reading import parse
@@ -12,18 +12,21 @@ from fakes.repositories import (
     OLD,
     OLDEST,
     OTHERS,
+    ROTATED,
     WIDGET,
     Root,
     audit_roots,
     build_view,
     entry,
     lock_path,
+    pin,
 )
 from fakes.sessions import SETTINGS, load_files
 
 from lockwarden.core.reports.model.diffs import Sign
 from lockwarden.core.reports.model.hash_results import HashResult
 from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.values import Hash
 from lockwarden.tui.render.entry_diffs import render_diffs
 from lockwarden.tui.state.entry_diffs import list_entry_diffs
 
@@ -64,6 +67,52 @@ def test_bad_and_unchecked_lines_are_never_folded():
         assert [line[:3] for line in lines if hash_.text in line] == [f"{mark} +"]
     assert not any(OLD.manifest.text in line for line in lines)
     assert any(OLD.manifest.text in line for line in render(files, is_unfolded=True))
+
+
+def audit_new_key(text, audits=AUDITS):
+    return audit_roots({"a": Root(text, entry(OLD), policy=pin(OLD.key.fingerprint))}, audits)
+
+
+def list_added_hash_lines(files, **options):
+    return [line for line in render(files, **options) if line[2:3] == "+" and "version" not in line]
+
+
+def test_hashes_that_only_lack_a_pin_fold_into_one_line_below_the_planted_ones():
+    planted = [PLANTED, MADE_UP, *(Hash.parse(f"zh:{digit * 64}") for digit in "18f")]
+    files = audit_new_key(entry(ROTATED, *planted))
+    *own_lines, folded = list_added_hash_lines(files)
+
+    assert {line.split('"')[1] for line in own_lines} == {hash_.text for hash_ in planted}
+    assert folded.split(None, 2) == ["✗", "+", f"… 5 hashes, all {HashResult.KEY_NOT_PINNED.text}"]
+
+    # The unfolded diff has the file's order.
+    unfolded = [line.split('"')[1] for line in list_added_hash_lines(files, is_unfolded=True)]
+    assert unfolded == [locked.hash.text for locked in files.session.review.lock_file.providers[0].hashes]
+
+
+def test_only_a_fault_of_its_own_makes_a_hash_bold():
+    files = audit_new_key(entry(ROTATED, MADE_UP))
+    lines = render_diffs(build_view(files).overview, list_diffs(files), (), (), 200, is_unfolded=True)
+    bold = [line.plain[span.start : span.end] for line in lines for span in line.spans if span.style == "bold"]
+
+    assert [text.strip(' ",') for text in bold if '"' in text] == [MADE_UP.text]
+
+
+def test_new_key_does_not_fold_an_unchecked_hash():
+    audits = (audit(ROTATED, origin(ROTATED, failed=[AMD, ARM])),)
+    *own_lines, folded = list_added_hash_lines(audit_new_key(entry(ROTATED), audits))
+
+    assert {line.split('"')[1] for line in own_lines} == {ROTATED.h1(AMD).text, ROTATED.h1(ARM).text}
+    assert "3 hashes" in folded
+
+
+@pytest.mark.parametrize("is_first", [True, False])
+def test_new_key_does_not_hide_a_planted_hash_on_the_same_line(is_first):
+    good = ROTATED.manifest
+    both = f'"{MADE_UP}", "{good}"' if is_first else f'"{good}", "{MADE_UP}"'
+    (diff,) = list_diffs(audit_new_key(entry(ROTATED).replace(f'"{good}"', both)))
+
+    assert find_row(diff, MADE_UP).result is HashResult.NO_PACKAGE
 
 
 def test_removed_bad_hash_is_neither_offered_nor_ticked():
