@@ -34,6 +34,8 @@ class KeyListing(Struct, frozen=True, kw_only=True, eq=False):
     own: Mapping[str, KeyItem | MissingSigner] = {}
     """The items about the selected release, starting with its signer."""
     others: Mapping[str, KeyItem] = {}
+    others_heading: str = ""
+    """Says which items `others` has, because it does not always have all the rest."""
     all_keys: tuple[ListedKey, ...] = ()
     """Includes the keys that are not listed, since one of them may be a look-alike."""
     pins: frozenset[str] = frozenset()
@@ -94,12 +96,17 @@ def _arrange(items: Mapping[str, KeyItem], view: View, provider: ProviderReview 
         else:
             own[item_id] = items[item_id]
 
+    heading = "Other keys in this review"
     if not own and view.entry is not None:
         release = f"{view.overview.name_provider(view.entry.key.address)} {view.entry.key.version}"
         own[_MISSING_SIGNER_ID] = explain_missing_signer(view, release)
         # Any other key would be taken for the signer. An unused pin stays, because no release leads to it.
         others = {item_id: item for item_id, item in others.items() if isinstance(item, UnusedPin)}
+        heading = "Unused pins"
     elif view.review is not None and provider is not None and has_new_key(view.review, provider):
         others = {item_id: item for item_id, item in others.items() if concerns_provider(item, provider)}
+        heading = f"Other keys for {view.overview.name_provider(provider.address)}"
+    elif not own:
+        heading = "All keys in this review"
     all_keys = tuple(item for item in items.values() if isinstance(item, ListedKey))
-    return KeyListing(own=own, others=others, all_keys=all_keys)
+    return KeyListing(own=own, others=others, others_heading=heading, all_keys=all_keys)

@@ -29,7 +29,7 @@ from lockwarden.tui.keys.rotation import render_rotation
 from lockwarden.tui.keys.unused_pins import UnusedPin, render_pin_detail, render_pin_row
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
-from lockwarden.tui.render.text import join_lines
+from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.screens.bindings import SIGNING_KEY_BINDINGS
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.review_app import ReviewApp, get_review_app
@@ -89,10 +89,8 @@ class KeyList(LineList[str]):
     def _render_row(self, key: str, width: int) -> Content:
         item, width = self._listing.find(key), width - 1
         match item:
-            case None if self._listing.own:
-                row = Content.styled("Other keys in this review", QUIET)
             case None:
-                row = Content.styled("All keys in this review", QUIET)
+                row = render_plain(self._listing.others_heading, QUIET).truncate(width, ellipsis=True)
             case MissingSigner():
                 row = render_missing_signer_row(item, width)
             case ListedKey():

@@ -5,6 +5,7 @@ from fakes.releases import FINGERPRINT, MIRROR, absent, audit
 from fakes.repositories import (
     AUDITS,
     NEW_KEY,
+    OLD,
     OTHERS,
     ROTATED,
     Root,
@@ -13,6 +14,7 @@ from fakes.repositories import (
     entry,
     finish_audit,
     open_roots,
+    pin,
     select_provider,
 )
 from fakes.sessions import SETTINGS
@@ -63,3 +65,19 @@ def test_signer_appears_in_an_open_tab_before_the_audit_ends():
     files = apply_events(files, SETTINGS, [ProviderPartlyAudited(audit=GAUGE_AUDITS[0])])
     listing = builder.build(views.build(files, ReviewState()))
     assert (list(listing.own), listing.is_early) == ([FINGERPRINT], True)
+
+
+def test_heading_names_the_provider_if_only_its_keys_are_listed():
+    root = Root(BOTH, entry(GAUGE) + entry(OLD), policy=pin(FINGERPRINT))
+    view, builder = build_view(audit_roots({"a": root}), show_unchanged=True), KeyListingBuilder()
+
+    with_new_key = builder.build(select_provider(view, ROTATED.address))
+    assert (list(with_new_key.others), with_new_key.others_heading) == ([FINGERPRINT], "Other keys for acme/widget")
+    assert builder.build(select_provider(view, GAUGE.address)).others_heading == "Other keys in this review"
+
+
+def test_heading_says_that_a_release_without_a_signer_gets_only_the_unused_pins():
+    unused = "AB" * 20
+    files = audit_roots({"a": Root(BOTH, policy=pin(unused))}, (*GAUGE_AUDITS, audit(ROTATED, absent(MIRROR))))
+    listing = KeyListingBuilder().build(select_provider(build_view(files), ROTATED.address))
+    assert (list(listing.others), listing.others_heading) == ([unused], "Unused pins")
