@@ -4,6 +4,7 @@ from contextvars import copy_context
 
 import pytest
 from fakes.lock_files import MADE_UP, PLANTED
+from fakes.mirrored_roots import beside_origin, serve
 from fakes.repositories import AMD, OLD, ROTATED, WIDGET, Root, audit_roots, build_view, entry, pin
 from msgspec.structs import replace
 
@@ -27,9 +28,31 @@ def choose_first(root: Root, **situation):
 @pytest.mark.parametrize("hash_", [PLANTED, MADE_UP])
 def test_fix_is_offered_only_if_it_will_work(hash_):
     root = Root(entry(WIDGET, hash_))
-    assert choose_first(root, can_fix=True).keys == ("fix",)
-    assert choose_first(root).keys == ("decide",)
+    assert choose_first(root, can_fix=True).keys[0] == "fix"
+    assert choose_first(root).keys[0] == "decide"
     assert choose_first(root, can_fix=True, explain_key=lambda _: "disabled").keys == ()
+
+
+@pytest.mark.parametrize(("can_fix", "removal"), [(True, "fix"), (False, "decide")])
+def test_h1_without_a_package_may_be_an_own_build(can_fix, removal):
+    root = Root(entry(WIDGET, MADE_UP), before=entry(WIDGET))
+    assert choose_first(root, can_fix=can_fix).keys == (removal, "approve package")
+
+
+def test_hash_that_the_publisher_has_disowned_is_only_removed():
+    assert choose_first(Root(entry(WIDGET, PLANTED), before=entry(WIDGET)), can_fix=True).keys == ("fix",)
+
+
+def test_no_comparison_is_offered_if_a_mirror_lacks_the_h1_too():
+    root = Root(entry(WIDGET, MADE_UP), before=entry(WIDGET))
+    view = build_view(audit_roots({"a": root}, (beside_origin(WIDGET, serve(WIDGET)),)))
+    assert choose_steps(view, Situation(can_fix=True))[view.concerns[0]].keys == ("fix",)
+
+
+def test_removal_is_still_offered_if_no_mirror_can_be_compared():
+    root = Root(entry(WIDGET, MADE_UP), before=entry(WIDGET))
+    disabled = {"approve package": "offline"}
+    assert choose_first(root, can_fix=True, explain_key=lambda key: disabled.get(key, "")).keys == ("fix",)
 
 
 def test_refusal_keeps_the_version_that_it_suggests():
