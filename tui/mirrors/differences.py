@@ -9,6 +9,7 @@ from lockwarden.core.review.contents.package_diff import FileChange, PackageDiff
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
 from lockwarden.core.review.mirrors.differences import summarize_differences
 from lockwarden.core.review.mirrors.groups import ChangedFile, Difference, GroupKind
+from lockwarden.core.review.mirrors.rejections import Rejection
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
@@ -67,6 +68,15 @@ WORDINGS: Final = {
     GroupKind.IDENTICAL: Wording(_GOOD, "identical", "identical"),
     GroupKind.MISSING: Wording(Indicator(DASH, ColorRole.MUTED), "not mirrored", "not mirrored"),
 }
+_CAUSES: Final = {
+    Rejection.INIT_FAILS: "`init` would fail",
+    Rejection.KEY_NOT_PINNED: "key not pinned",
+    Rejection.NO_ACCEPTED_SIGNATURE: "no accepted signature",
+    Rejection.REQUIREMENT: "`require` not met",
+    Rejection.REPLACEMENT: "possible replacement",
+    Rejection.OTHER_SIGNER: "signing key changed",
+}
+"""Each is short enough for a package's row. The package's details have the full sentence."""
 _VERBS: Final = {
     FileChange.ADDED: ("adds", "add"),
     FileChange.REMOVED: ("removes", "remove"),
@@ -92,7 +102,10 @@ def describe_difference(difference: Difference, count: int) -> str:
     if difference.files:
         return _describe_changes(difference.files, count)
     wording = WORDINGS[difference.kind]
-    return inflect(count, wording.singular, wording.plural)
+    text = inflect(count, wording.singular, wording.plural)
+    if difference.rejection is not None:
+        text += f" ({_CAUSES[difference.rejection]})"
+    return text
 
 
 def _describe_changes(files: Sequence[ChangedFile], count: int) -> str:
@@ -110,6 +123,8 @@ def render_note(difference: Difference) -> Content:
     if difference.files:
         return render_plain(_describe_changes(difference.files, 1))
     wording = WORDINGS[difference.kind]
+    if difference.rejection is not None:
+        return render_plain(_CAUSES[difference.rejection], wording.style)
     return render_plain(wording.note, wording.style)
 
 

@@ -68,6 +68,9 @@ def _name_members(group: PackageGroup) -> str:
     # A swapped executable must not hide among the own builds of other releases.
     if _is_serious(group):
         return ", ".join(_list_releases(group))
+    # Most causes of a rejection concern a whole release, so the user has to act on that release.
+    if group.difference.kind is GroupKind.REJECTED:
+        return ", ".join(_list_releases(group))
     return ""
 
 

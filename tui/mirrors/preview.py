@@ -14,6 +14,7 @@ from lockwarden.core.review.mirrors.groups import count_packages, group_packages
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.mirrors.groups import render_groups, render_groups_in_full
+from lockwarden.tui.mirrors.render import describe_other_locks
 from lockwarden.tui.mirrors.state import MirrorReview
 from lockwarden.tui.render.facts import Fact, render_facts
 from lockwarden.tui.render.prose import render_heading, render_message, wrap_hanging
@@ -134,6 +135,9 @@ class MirrorPreviewScreen(LockPreviewScreen):
         title = self._approval.heading
         if marked := sum(package.needs_own_decision for package in self._approval.mismatches):
             title += f" ({marked:,} in more than one group)"
+        # Without a mismatch, the heading has counted the identical packages.
+        if self._approval.mismatches:
+            title += describe_other_locks(self._approval.review)
         return wrap_hanging(Content(""), render_plain(title, "bold"), width)
 
     def _render_consequences(self, width: int) -> Iterator[Content]:

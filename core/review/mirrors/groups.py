@@ -9,6 +9,7 @@ from typing import Final, NamedTuple, TypeAlias
 from lockwarden.core.review.contents.package_diff import FileChange, PackageDiff
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, PackageIdentity
 from lockwarden.core.review.mirrors.differences import summarize_differences
+from lockwarden.core.review.mirrors.rejections import Rejection
 from lockwarden.core.values.errors import LockwardenError
 
 PackageDiffs: TypeAlias = Mapping[PackageIdentity, PackageDiff | LockwardenError]
@@ -57,6 +58,8 @@ class Difference(NamedTuple):
     kind: GroupKind
     files: tuple[ChangedFile, ...] = ()
     """Only for OTHER_FILES."""
+    rejection: Rejection | None = None
+    """Only for REJECTED."""
 
 
 class PackageGroup(NamedTuple):
@@ -80,7 +83,7 @@ def find_difference(package: MirrorPackage, diffs: PackageDiffs) -> Difference:
     if package.status is MirrorStatus.MIRROR_ONLY and package.provider.is_in_house:
         return Difference(GroupKind.IN_HOUSE)
     if package.status is not MirrorStatus.DIFFERENT:
-        return Difference(_KINDS_BY_STATUS[package.status])
+        return Difference(_KINDS_BY_STATUS[package.status], rejection=package.rejection)
     if package.is_for_other_platform:
         return Difference(GroupKind.OTHER_PLATFORM)
 
@@ -114,9 +117,9 @@ def group_packages(packages: Iterable[MirrorPackage], diffs: PackageDiffs) -> li
     # A long list of files gets cut, so it starts with those that set the group apart.
     frequency = Counter(file for difference in members for file in difference.files)
     groups = []
-    for (kind, files), own in members.items():
-        rarest_first = tuple(sorted(files, key=lambda file: frequency[file]))
-        groups.append(PackageGroup(Difference(kind, rarest_first), own))
+    for difference, own in members.items():
+        rarest_first = tuple(sorted(difference.files, key=lambda file: frequency[file]))
+        groups.append(PackageGroup(difference._replace(files=rarest_first), own))
     return sorted(groups, key=lambda group: (group.difference.kind, len(group.packages)))
 
 

@@ -37,7 +37,7 @@ def group_edits(*edits: list[str], others=()):
 
 
 def summarize(groups) -> list[tuple]:
-    return [(kind, len(packages), *(file.path for file in files)) for (kind, files), packages in groups]
+    return [(kind, len(packages), *(file.path for file in files)) for (kind, files, _), packages in groups]
 
 
 def test_serious_and_rare_differences_come_first() -> None:
