@@ -12,7 +12,7 @@ from fakes.store import MemoryStore
 
 from lockwarden.tui.keys.tab import KeyList, KeyTab
 
-HEADING = "Other keys in this review"
+HEADING = "Other keys for acme/widget"
 LONG_NAMES = ("datadog/datadog", "mongodb/mongodbatlas", "pagerduty/pagerduty")
 
 
