@@ -40,7 +40,19 @@ def test_h1_without_a_package_may_be_an_own_build(can_fix, removal):
 
 
 def test_hash_that_the_publisher_has_disowned_is_only_removed():
-    assert choose_first(Root(entry(WIDGET, PLANTED), before=entry(WIDGET)), can_fix=True).keys == ("fix",)
+    view = build_view(audit_roots({"a": Root(entry(WIDGET, PLANTED, MADE_UP), before=entry(WIDGET))}))
+    steps = choose_steps(view, Situation(can_fix=True))
+    assert {concern.hashes: step.keys for concern, step in steps.items() if concern.hashes} == {
+        frozenset({PLANTED}): ("fix",),
+        frozenset({MADE_UP}): ("fix", "approve package"),
+    }
+
+
+def test_zh_without_a_package_is_only_removed():
+    """The policy rejects the signed checksums, so they do not disown the hash."""
+    view = build_view(audit_roots({"a": Root(entry(ROTATED, PLANTED), policy=pin(OLD.key.fingerprint))}))
+    steps = choose_steps(view, Situation())
+    assert [step.keys for concern, step in steps.items() if concern.hashes == {PLANTED}] == [("decide",)]
 
 
 def test_no_comparison_is_offered_if_a_mirror_lacks_the_h1_too():
