@@ -1,5 +1,7 @@
 """What `a` shows in a mirror review: the form for the reason, the preview's title, or why nothing is written."""
 
+import asyncio
+
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
 from end_to_end.support.mirrors.company import NEW, OLD, POLICY
@@ -115,6 +117,25 @@ def test_reason_that_arrives_together_with_its_key_reaches_the_form(mirror):
         d.hit("a", *"inhouse", "enter")
         await d.reach(MirrorPreviewScreen)
         assert "Reason inhouse (valid" in d.prose
+
+    open_review(mirror, scenario)
+
+
+def test_later_keys_do_not_overtake_the_start_of_a_reason(mirror):
+    async def scenario(d):
+        await d.press("C")
+        await enter_url(d, mirror)
+        await d.press("space")
+
+        # With each gap, other keys are still on their way to the list when the form opens.
+        for turns in range(3):
+            for key in ("a", "ctrl+u", *"owx", "backspace", "n", "enter"):
+                d.hit(key)
+                for _ in range(turns):
+                    await asyncio.sleep(0)
+            await d.reach(MirrorPreviewScreen)
+            assert "Reason own (valid" in d.prose
+            await d.press("escape")
 
     open_review(mirror, scenario)
 
