@@ -119,7 +119,11 @@ class FixScreen(LockPreviewScreen):
         edits = (edit for file in self.files for edit in file.constraint_edits)
         for text in describe_constraint_edits(edits, verbose=False):
             yield from render_message(_BULLET, text, width)
-        if reformatted := [file.result.path for file in self.files if not file.fixes and file.before != file.after]:
+        if created := [file.result.path for file in self.files if file.is_created_from_module]:
+            text = f"create the lock file from that of the unit's source module{self._name_roots(created, ' in ')}"
+            yield from render_message(_BULLET, text, width)
+        without_fixes = (file for file in self.files if not file.fixes and not file.is_created_from_module)
+        if reformatted := [file.result.path for file in without_fixes if file.before != file.after]:
             text = f"rewrite the file in the standard format{self._name_roots(reformatted, ' in ')}"
             yield from render_message(_BULLET, text, width)
 
