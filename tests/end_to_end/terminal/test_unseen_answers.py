@@ -390,6 +390,9 @@ def test_preview_that_opened_behind_an_editor_must_be_drawn_again(project, monke
     ("keys", "is_written"),
     [
         (["slash", *"really", "ctrl+w", "tab", "y"], False),
+        (["slash", "backspace", *"sentry"], False),
+        (["slash", "right", "space", *"sentry"], False),
+        (["slash", "tab", "y"], False),
         (["X", *"yanked"], False),
         (["X", "backspace", "question_mark", "y"], False),
         (["X", "y", "y"], True),
