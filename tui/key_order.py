@@ -4,6 +4,7 @@ Textual sends a key to the focused widget, and runs its binding only once it has
 can overtake it on that way. Most keys need no wait, and a list is faster if it takes several of them at once.
 """
 
+import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any
@@ -70,7 +71,8 @@ class KeyOrder:
         """Handle the key again after a delay, and still before any later input."""
         self.is_holding = True
         self._waiting.appendleft(key)
-        self._host.set_timer(seconds, lambda: self._follow([]))
+        # Textual skips a timer if the process stalls as that timer starts. All input would then wait for ever.
+        asyncio.get_running_loop().call_later(seconds, self._follow, [])
 
     def _follow(self, path: Sequence[DOMNode]) -> None:
         """Pass through the message queue of each node in turn, and then release the waiting input."""

@@ -1,5 +1,8 @@
 """One press of a key answers one dialog, however long the key is held."""
 
+from itertools import count
+from types import SimpleNamespace
+
 import pytest
 from end_to_end.support.tui.timed_keys import AFTER_A_LOOK, HELD, guard_held_keys, open_dialog_with, send_at
 from end_to_end.support.tui.writers import clean
@@ -40,6 +43,20 @@ def test_keys_after_a_quick_answer_wait_for_it_and_keep_their_order(project, mon
         await d.settle()
         assert d.app.written
         assert d.state.filter.text == "sentry"
+
+    clean(project)(scenario)
+
+
+def test_quick_answer_is_handled_if_the_process_stalls_as_its_wait_begins(project, monkeypatch):
+    async def scenario(d):
+        await reach_preview_of_a_pin(d, monkeypatch)
+        with monkeypatch.context() as patch:
+            # A second passes whenever one of Textual's timers reads the clock.
+            patch.setattr("textual.timer._time", SimpleNamespace(get_time=count().__next__))
+            send_at(d, "y", 0.4)
+            await d.handled()
+        await d.settle()
+        assert d.app.written
 
     clean(project)(scenario)
 
