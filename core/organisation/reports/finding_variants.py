@@ -3,6 +3,7 @@
 Repositories have their own policies, approvals and sources, so they can get different explanations for one problem.
 """
 
+import re
 from collections.abc import Hashable, Iterable, Sequence
 from typing import Final
 
@@ -11,6 +12,7 @@ from msgspec.structs import replace
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.reason_lines import HintLine, format_reasons
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
+from lockwarden.core.values import ProblemCode
 
 _DIFFERING_REASONS: Final = Reason(
     tone=Tone.NOTE,
@@ -19,12 +21,22 @@ _DIFFERING_REASONS: Final = Reason(
 _APPROVAL_REASONS: Final = frozenset(
     {ReasonKind.APPROVED, ReasonKind.APPROVAL_SIGNED, ReasonKind.APPROVAL_OVERRULED, ReasonKind.APPROVAL_NOT_CURRENT}
 )
+_PIN_LINES: Final = re.compile(r" lines? \d+(?:(?:,| and) \d+)*(?=\))")
+"""The end of "(.lockwarden.hcl line 4)" or "(.lockwarden.hcl lines 1, 4 and 7)"."""
+
+
+def get_shared_message(finding: Finding) -> str:
+    """Return the message without the details that tell apart the lock files of one problem."""
+    # A key rotation reaches every repository, and each has its pin on another line.
+    if finding.code is ProblemCode.KEY_CHANGED:
+        return _PIN_LINES.sub("", finding.message)
+    return finding.short_message or finding.message
 
 
 def identify_variant(finding: Finding) -> Hashable:
     """Return a value that is equal for the occurrences that need the same explanation and the same next step."""
     if not finding.all_reasons:
-        return finding.severity, finding.message, finding.lines
+        return finding.severity, get_shared_message(finding), finding.lines
 
     # A planted hash stays one error, although its evidence and further hints depend on the rest of each repository.
     approvals = tuple(reason.text for reason in finding.all_reasons if reason.kind in _APPROVAL_REASONS)

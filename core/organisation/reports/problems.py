@@ -7,7 +7,11 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.organisation.reports.finding_variants import identify_variant, keep_common_notes
+from lockwarden.core.organisation.reports.finding_variants import (
+    get_shared_message,
+    identify_variant,
+    keep_common_notes,
+)
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.shared_findings import (
     RepositoryLocation,
@@ -40,6 +44,8 @@ class _Occurrence(NamedTuple):
     grouped: _GroupedFinding
     entry: LockedProvider | None
     location: RepositoryLocation
+    lock_path: str
+    """Differs from the location's path if the finding points at the configuration."""
 
 
 def list_problems(result: OrganisationResult) -> tuple[SharedFinding, ...]:
@@ -69,7 +75,7 @@ def _iter_occurrences(result: OrganisationResult) -> Iterator[_Occurrence]:
                 known[entry_key] = list(_assign_groups(reportable))
             for grouped in known[entry_key]:
                 location = RepositoryLocation(repository.label, file.path, _find_line(provider, grouped.finding))
-                yield _Occurrence(grouped, provider.entry, location)
+                yield _Occurrence(grouped, provider.entry, location, file.path)
 
 
 def _assign_groups(findings: Iterable[KeyedFinding]) -> Iterator[_GroupedFinding]:
@@ -103,7 +109,7 @@ def _identify_group(problem: ProblemKey, lead: Finding) -> Hashable:
         return problem, identify_variant(lead)
     # The message names the pins that reject the key, and each repository has its own.
     if problem.code is ProblemCode.KEY_CHANGED:
-        return problem, lead.message
+        return problem, get_shared_message(lead)
     # An outage is one problem, although its text names another request for each release.
     return problem
 
@@ -125,7 +131,7 @@ def _iter_file_occurrences(label: str, path: str, file: FileResult) -> Iterator[
         # A finding about a version constraint points at the configuration instead of the lock file.
         location = RepositoryLocation(label, finding.path or path, finding.line)
         group = identify_file_finding(finding), identify_variant(finding)
-        yield _Occurrence(_GroupedFinding(group, finding), None, location)
+        yield _Occurrence(_GroupedFinding(group, finding), None, location, path)
 
 
 def _find_line(provider: ProviderReview, finding: Finding) -> int | None:
@@ -137,14 +143,24 @@ def _find_line(provider: ProviderReview, finding: Finding) -> int | None:
 
 def _merge(group: Sequence[_Occurrence]) -> SharedFinding:
     findings = [occurrence.grouped.finding for occurrence in group]
-    finding = keep_common_notes(_select_explanations(findings))
+    explanations = _select_explanations(findings)
+    finding = keep_common_notes(explanations)
+    locations = [occurrence.location for occurrence in group]
+
+    has_several_messages = any(member.message != finding.message for member in explanations)
+    if has_several_messages:
+        finding = replace(finding, message=get_shared_message(finding))
+    # Only the full message names the lock file of a root whose module has the constraint.
+    if has_several_messages and finding.short_message:
+        locations += (replace(member.location, path=member.lock_path, line=None) for member in group)
+
     shared = SharedFinding(
         finding=finding,
         address=None,
         version=None,
         message=finding.message,
         subject=finding.subject,
-        locations=tuple(dict.fromkeys(occurrence.location for occurrence in group)),
+        locations=tuple(dict.fromkeys(locations)),
     )
     if finding.code is ProblemCode.UNCHECKED:
         count = len({member.subject for member in findings})

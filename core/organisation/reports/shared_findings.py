@@ -3,11 +3,12 @@
 from collections import Counter
 from collections.abc import Hashable, Iterator
 
-from msgspec import Struct
+from msgspec import Struct, json
 
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.organisation.reports.finding_variants import identify_variant, keep_common_notes
 from lockwarden.core.organisation.reports.result import OrganisationResult
+from lockwarden.core.reports.json.context import ApprovalJson
 from lockwarden.core.reports.model.findings import (
     Finding,
     collect_provider_findings,
@@ -158,13 +159,22 @@ class _FindingGroup:
             more = f" (and {format_count(len(others), 'other reason')})" if others else ""
             message = f"{count} {'hashes were' if count > 1 else 'hash was'} not checked: {reason}{more}"
         return SharedFinding(
-            finding=keep_common_notes(list(self._findings.values())),
+            finding=self._drop_false_lines(),
             address=None if entry is None else entry.address,
             version=None if entry is None else entry.version,
             message=message,
             subject="" if self._reasons else self._first.finding.subject,
             locations=tuple(self._locations),
         )
+
+    def _drop_false_lines(self) -> Finding:
+        """Programs read `lines`, so they change only if one of them is false for another lock file."""
+        first = self._first.finding
+        # The lines of several unchecked hashes describe only the first hash.
+        common = keep_common_notes([finding for finding in self._findings.values() if finding.subject == first.subject])
+        if set(first.lines) <= set(common.lines):
+            return first
+        return common
 
 
 def is_reportable(finding: Finding) -> bool:
@@ -180,8 +190,15 @@ def _build_key(entry: LockedProvider | None, finding: Finding) -> Hashable:
     # One repository's approval must not be shown for another, even if it has expired.
     variant = None
     if finding.all_reasons:
-        variant = identify_variant(finding), finding.approval
+        variant = identify_variant(finding), _encode_approval(finding)
     return release, finding.key, finding.facts, plan, variant
+
+
+def _encode_approval(finding: Finding) -> bytes:
+    """Two records that differ only in what the report omits are one finding."""
+    if finding.approval is None:
+        return b""
+    return json.encode(ApprovalJson.from_model(finding.approval))
 
 
 def _find_line(occurrence: _KeyedFinding, provider: ProviderReview) -> int | None:

@@ -21,7 +21,7 @@ from end_to_end.support.repositories.fix_project import (
     require_widget,
 )
 from end_to_end.support.repositories.organisations import LOCK, Clones
-from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, render_ban
+from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, POLICY, render_ban
 from end_to_end.support.repositories.trust_setups import (
     REVOKED,
     UNRELATED_BAN,
@@ -191,6 +191,38 @@ def test_each_repository_is_told_its_own_pin_and_its_own_syntax_error(organisati
     findings = read_text_findings(organisation.audit(expected=1).out)
     for words, name in (("C" * 40, "pin-of-a-third-key"), ("in first.tf", "one"), ("in second.tf", "two")):
         assert [named for text, named in findings if words in text] == [{name}]
+
+
+def test_key_rotation_is_one_finding_wherever_the_pins_are(organisation: Organisation) -> None:
+    pin = build_trust_setups(organisation.project)["pin-of-another-key"].files[POLICY]
+    for name, policy in (("one", pin), ("two", "\n" + pin)):
+        organisation.add_root(name, files={POLICY: policy})
+    ((text, named),) = read_text_findings(organisation.audit(expected=1).out)
+    assert named == {"one", "two"}
+    assert f"the policy ({POLICY}) pins" in text
+
+
+def test_constraint_of_a_shared_module_is_one_finding_with_every_lock_file(organisation: Organisation) -> None:
+    files = {"module/main.tf": require_widget("1.1.0")}
+    for root in ("dev", "prod"):
+        files[f"{root}/main.tf"] = BACKEND + 'module "app" {\n  source = "../module"\n}\n'
+        files[f"{root}/{LOCK}"] = organisation.project.render("old")
+    organisation.clones.make("network", files)
+    ((text, _),) = read_text_findings(organisation.audit(expected=1).out)
+    message, _, notes = text.partition("\n")
+    assert LOCK not in message
+    assert all(path in notes for path in ("module/main.tf", f"dev/{LOCK}", f"prod/{LOCK}"))
+
+
+def test_json_splits_an_approval_only_by_the_values_that_it_shows(organisation: Organisation) -> None:
+    trust = build_trust_setups(organisation.project)["approved"]
+    record = trust.files[APPROVALS]
+    with_more_hashes = record.replace('"h1:', f'"{PLANTED_ZH}", "h1:', 1)
+    assert with_more_hashes != record
+    for name, text in (("one", record), ("two", with_more_hashes), ("lower", "\n" + record)):
+        organisation.add_root(name, *trust.own_hashes, files=trust.files | {APPROVALS: text})
+    report = organisation.audit("--format=json", expected=0).report
+    assert {tuple(names) for names in list_repositories(report, "unexplained")} == {("lower",), ("one", "two")}
 
 
 def test_replaced_release_gets_the_hint_of_check(organisation: Organisation) -> None:

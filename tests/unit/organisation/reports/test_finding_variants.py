@@ -2,7 +2,7 @@
 
 import pytest
 from builders.audits import ADDRESS, VERSION, zh
-from builders.organisations import LINUX_ZH, organisation, repository, review
+from builders.organisations import LINUX_ZH, SILENT, organisation, repository, review
 from msgspec.structs import replace
 
 from lockwarden.cli.commands.organisation import render_organisation_report
@@ -52,7 +52,9 @@ def test_note_of_one_repository_is_left_out(order: int) -> None:
     for output_format in FORMATS:
         report = render_organisation_report(tables, output_format)
         assert "said everywhere" in report
-        assert "other notes or hints differ" in report
+        # The JSON keeps the first lock file's lines if each of them is true for the other.
+        is_unchanged = output_format == "json" and order == -1
+        assert ("other notes or hints differ" in report) is not is_unchanged
         assert "said once" not in report
         assert "seen once" not in report
         assert OTHER_HINT.text not in report
@@ -79,6 +81,21 @@ def test_approval_or_first_hint_of_one_repository_gets_its_own_finding(reason: R
     assert list_groups(tables) == [("r1", "r2"), ("r0",)]
     assert [reason.text in str(shared.finding.lines) for shared in tables.grouped_findings] == [False, True]
     assert "<strong>1</strong> <span>disowned hash<" in render_organisation_report(tables, "html")
+
+
+def leave_unchecked(name: str) -> Review:
+    original = review("lock", (SILENT, VERSION, [zh(name)]))
+    (provider,) = original.providers
+    (row,) = provider.rows
+    note = Reason(tone=Tone.NOTE, text=f"about the hash {name}")
+    return replace(original, providers=(replace(provider, rows=(replace(row, reasons=(*row.reasons, note)),)),))
+
+
+def test_json_keeps_the_lines_of_the_first_unchecked_hash() -> None:
+    tables = build_tables(leave_unchecked("one"), leave_unchecked("two"))
+    (shared,) = (shared for shared in tables.findings if shared.finding.code is ProblemCode.UNCHECKED)
+    assert shared.labels == ("r0", "r1")
+    assert "· about the hash one" in shared.finding.lines
 
 
 def add_problem(code: ProblemCode, *details: str) -> Review:
