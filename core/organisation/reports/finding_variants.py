@@ -3,7 +3,6 @@
 Repositories have their own policies, approvals and sources, so they can get different explanations for one problem.
 """
 
-import re
 from collections.abc import Hashable, Iterable, Sequence
 from typing import Final
 
@@ -12,7 +11,6 @@ from msgspec.structs import replace
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.reason_lines import HintLine, format_reasons
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
-from lockwarden.core.values import ProblemCode
 
 _DIFFERING_REASONS: Final = Reason(
     tone=Tone.NOTE,
@@ -21,15 +19,10 @@ _DIFFERING_REASONS: Final = Reason(
 _APPROVAL_REASONS: Final = frozenset(
     {ReasonKind.APPROVED, ReasonKind.APPROVAL_SIGNED, ReasonKind.APPROVAL_OVERRULED, ReasonKind.APPROVAL_NOT_CURRENT}
 )
-_PIN_LINES: Final = re.compile(r" lines? \d+(?:(?:,| and) \d+)*(?=\))")
-"""The end of "(.lockwarden.hcl line 4)" or "(.lockwarden.hcl lines 1, 4 and 7)"."""
 
 
 def get_shared_message(finding: Finding) -> str:
     """Return the message without the details that tell apart the lock files of one problem."""
-    # A key rotation reaches every repository, and each has its pin on another line.
-    if finding.code is ProblemCode.KEY_CHANGED:
-        return _PIN_LINES.sub("", finding.message)
     return finding.short_message or finding.message
 
 

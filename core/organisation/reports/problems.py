@@ -20,6 +20,7 @@ from lockwarden.core.organisation.reports.shared_findings import (
     is_reportable,
     rank_shared_finding,
 )
+from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.findings import Finding, iter_file_level_findings
 from lockwarden.core.reports.model.problems import (
     KeyedFinding,
@@ -29,6 +30,7 @@ from lockwarden.core.reports.model.problems import (
 )
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
@@ -71,11 +73,33 @@ def _iter_occurrences(result: OrganisationResult) -> Iterator[_Occurrence]:
             entry_key = build_findings_key(provider)
             if entry_key not in known:
                 findings = identify_entry_findings(review, provider).own
+                findings = list(_shorten_key_changes(findings, provider, review.context.rules.policy))
                 reportable = (keyed for keyed in _attach_hashes(findings) if is_reportable(keyed.finding))
                 known[entry_key] = list(_assign_groups(reportable))
             for grouped in known[entry_key]:
                 location = RepositoryLocation(repository.label, file.path, _find_line(provider, grouped.finding))
                 yield _Occurrence(grouped, provider.entry, location, file.path)
+
+
+def _shorten_key_changes(
+    findings: Iterable[KeyedFinding], provider: ProviderReview, policy: Policy
+) -> Iterator[KeyedFinding]:
+    """Add a message without line numbers. A key rotation reaches many repositories, whose pins are on other lines."""
+    pins = policy.keys_for(provider.address)
+    pinned = {pin.fingerprint for pin in pins}
+    has_one_policy = len({pin.rule.path for pin in pins}) == 1
+    for key, finding in findings:
+        # If two policies have pins, only the full message tells which one rejects the key.
+        if finding.code is not ProblemCode.KEY_CHANGED or not has_one_policy:
+            yield KeyedFinding(key, finding)
+            continue
+        signers = ", ".join(sorted(set(list_signer_fingerprints(provider.audit)) - pinned))
+        expected = " or ".join(sorted(pinned))
+        message = (
+            f"the signing key changed: the release is signed by {signers}, "
+            f"but the policy ({pins[0].rule.path}) pins {expected}"
+        )
+        yield KeyedFinding(key, replace(finding, short_message=message))
 
 
 def _assign_groups(findings: Iterable[KeyedFinding]) -> Iterator[_GroupedFinding]:
@@ -151,7 +175,7 @@ def _merge(group: Sequence[_Occurrence]) -> SharedFinding:
     if has_several_messages:
         finding = replace(finding, message=get_shared_message(finding))
     # Only the full message names the lock file of a root whose module has the constraint.
-    if has_several_messages and finding.short_message:
+    if has_several_messages and finding.path:
         locations += (replace(member.location, path=member.lock_path, line=None) for member in group)
 
     shared = SharedFinding(

@@ -201,6 +201,12 @@ def test_key_rotation_is_one_finding_wherever_the_pins_are(organisation: Organis
     assert named == {"one", "two"}
     assert f"the policy ({POLICY}) pins" in text
 
+    # The central policy pins the right key, so it must not appear as the one that rejects it.
+    central = build_trust_setups(organisation.project)["pin"].files[POLICY]
+    findings = read_text_findings(organisation.audit(policy=central, expected=1).out)
+    assert findings
+    assert not any("(central.hcl" in text for text, _ in findings)
+
 
 def test_constraint_of_a_shared_module_is_one_finding_with_every_lock_file(organisation: Organisation) -> None:
     files = {"module/main.tf": require_widget("1.1.0")}
