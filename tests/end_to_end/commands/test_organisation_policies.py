@@ -200,6 +200,7 @@ def test_key_rotation_is_one_finding_wherever_the_pins_are(organisation: Organis
     ((text, named),) = read_text_findings(organisation.audit(expected=1).out)
     assert named == {"one", "two"}
     assert f"the policy ({POLICY}) pins" in text
+    assert text.count(LOCK) == text.count(f"{LOCK}:")
 
     # The central policy pins the right key, so it must not appear as the one that rejects it.
     central = build_trust_setups(organisation.project)["pin"].files[POLICY]
@@ -213,11 +214,19 @@ def test_constraint_of_a_shared_module_is_one_finding_with_every_lock_file(organ
     for root in ("dev", "prod"):
         files[f"{root}/main.tf"] = BACKEND + 'module "app" {\n  source = "../module"\n}\n'
         files[f"{root}/{LOCK}"] = organisation.project.render("old")
-    organisation.clones.make("network", files)
+    directory = organisation.clones.make("network", files)
     ((text, _),) = read_text_findings(organisation.audit(expected=1).out)
     message, _, notes = text.partition("\n")
     assert LOCK not in message
     assert all(path in notes for path in ("module/main.tf", f"dev/{LOCK}", f"prod/{LOCK}"))
+
+    # The message can name a single lock file itself.
+    organisation.clones.git("rm", "-r", "prod", folder=directory)
+    organisation.clones.git("commit", "--message=Remove a root", folder=directory)
+    ((text, _),) = read_text_findings(organisation.audit(expected=1).out)
+    message, _, notes = text.partition("\n")
+    assert f"dev/{LOCK}" in message
+    assert LOCK not in notes
 
 
 def test_json_splits_an_approval_only_by_the_values_that_it_shows(organisation: Organisation) -> None:
