@@ -55,6 +55,8 @@ _SSH_FAILURE: Final = re.compile(
     r"|Unable to negotiate with |Bad owner or permissions on |Connection (?:closed|reset|timed out) (?:by|during) "
 )
 """The start of OpenSSH's own errors. Other lines may come from the user's SSH command, and contain secrets."""
+_SSH_USER: Final = re.compile(r"^(?!git@[^@\s]*: )\S*@(?=[^@\s]*: Permission denied)")
+"""`insteadOf` can put a token into the user name. The name `git` is no secret."""
 _HTTP_STATUS: Final = re.compile(r"returned error: (\d{3})")
 _LOGIN_FAILURES: Final = ("could not read username", "could not read password", "authentication failed")
 """Git reports HTTP 401 with these messages instead of the status."""
@@ -151,7 +153,7 @@ def find_login_prompt(result: GitOutput) -> str:
 def _extract_message(result: GitOutput, environ: Mapping[str, str]) -> str:
     # If SSH fails, Git says only that it could not read from the remote repository.
     ssh_failure = next(filter(_SSH_FAILURE.match, result.stderr.splitlines()), "")
-    message = ssh_failure or _select_own_message(result.stderr)
+    message = _SSH_USER.sub("", ssh_failure) or _select_own_message(result.stderr)
     return extract_git_message(replace(result, stderr=_redact(message, environ)))
 
 

@@ -35,6 +35,12 @@ def test_other_output_of_an_ssh_command_is_not_shown() -> None:
     assert describe("the passphrase is hunter2") == f"git could not fetch: {GIT_MESSAGE}"
 
 
+@pytest.mark.parametrize("user", ["hunter2", "oauth2:hunter2", "git:hunter2", "git@hunter2"])
+def test_user_name_of_ssh_is_not_shown(user: str) -> None:
+    denial = "git.example.test: Permission denied (publickey)."
+    assert describe(f"{user}@{denial}") == f"git could not fetch: {denial}"
+
+
 def test_error_of_ssh_is_redacted_and_escaped() -> None:
     reason = describe("ssh: Could not resolve hostname sesame\x1b[2J")
     assert "Could not resolve hostname" in reason
