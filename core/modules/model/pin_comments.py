@@ -9,7 +9,7 @@ from lockwarden.core.tfconfig.editing import splice_spans
 from lockwarden.core.tfconfig.parsing.lexer import ConfigScanner, ConfigTokenKind
 from lockwarden.core.tfconfig.parsing.syntax import Span
 
-_VERSION_TAG: Final = r"(?:[\w./-]{0,200}[/_-])?(?:v[0-9]+|[0-9]+\.[0-9]+)(?:[.+-][\w.+-]{0,200})?"
+_VERSION_TAG: Final = r"(?P<prefix>[\w./-]{0,200}?[/_-])??(?:v[0-9]+|[0-9]+\.[0-9]+)(?:[.+-][\w.+-]{0,200})?"
 """Such as `v1`, `1.2.0` or `network/v1.2.0-rc1`. A bare number could be a ticket or a short commit ID."""
 _TAG: Final = re.compile(_VERSION_TAG, re.ASCII)
 _TAG_COMMENT: Final = re.compile(rf"# {_VERSION_TAG}[ \t]*(?P<other>(?:#|//).*)?", re.ASCII)
@@ -64,7 +64,8 @@ def write_tag_comments(text: str, tags: Mapping[int, str]) -> str:
 
 def _choose_comment(comment: str, tag: str) -> str:
     earlier = _TAG_COMMENT.fullmatch(comment)
-    if comment and earlier is None:
+    is_earlier_pin = earlier is not None and _could_name_release(earlier["prefix"] or "", tag)
+    if comment and not is_earlier_pin:
         return comment  # The user's own comment may be a directive for a linter.
     parts = []
     if tag:
@@ -72,6 +73,11 @@ def _choose_comment(comment: str, tag: str) -> str:
     if earlier is not None and earlier["other"]:
         parts.append(earlier["other"])
     return " ".join(parts)
+
+
+def _could_name_release(prefix: str, tag: str) -> bool:
+    """A note such as `CIS-2.1.1` or `do-not-bump-to-v2` looks like the tag `vpc-1.2.0`, and must not be deleted."""
+    return prefix.endswith("/") or tag.startswith(prefix)
 
 
 def _list_commented(line_ends: Mapping[int, _LineEnd], number: int, step: int) -> list[_LineEnd]:
