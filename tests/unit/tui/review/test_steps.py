@@ -5,6 +5,7 @@ from contextvars import copy_context
 import pytest
 from fakes.lock_files import MADE_UP, PLANTED
 from fakes.mirrored_roots import beside_origin, serve
+from fakes.releases import audit, origin
 from fakes.repositories import AMD, OLD, ROTATED, WIDGET, Root, audit_roots, build_view, entry, pin
 from msgspec.structs import replace
 
@@ -17,7 +18,7 @@ from lockwarden.tui.render.hint_templates import TEMPLATES
 from lockwarden.tui.render.hints import list_keys, render_hint_text, set_hint_keymap, use_keys_of
 from lockwarden.tui.review.steps import choose_steps
 from lockwarden.tui.screens.file_diff import FileDiffScreen
-from lockwarden.tui.state.review_state import Pane
+from lockwarden.tui.state.review_state import Pane, ReviewState, Tab
 
 
 def choose_first(root: Root, **situation):
@@ -59,6 +60,20 @@ def test_no_comparison_is_offered_if_a_mirror_lacks_the_h1_too():
     root = Root(entry(WIDGET, MADE_UP), before=entry(WIDGET))
     view = build_view(audit_roots({"a": root}, (beside_origin(WIDGET, serve(WIDGET)),)))
     assert choose_steps(view, Situation(can_fix=True))[view.concerns[0]].keys == ("fix",)
+
+
+def test_diff_tab_leaves_the_room_to_the_bad_hash():
+    files = audit_roots({"a": Root(entry(WIDGET, MADE_UP), before=entry(WIDGET))})
+    view = build_view(files, ReviewState(tab=Tab.DIFF))
+    assert choose_steps(view, Situation(can_fix=True))[view.concerns[0]].keys == ("fix",)
+
+
+def test_h1_of_a_failed_download_is_not_taken_for_an_own_build():
+    """Under a key that is not pinned, such a hash is a finding instead of unchecked."""
+    root = Root(entry(ROTATED), policy=pin(OLD.key.fingerprint))
+    view = build_view(audit_roots({"a": root}, (audit(ROTATED, origin(ROTATED, failed=[AMD])),)))
+    steps = choose_steps(view, Situation())
+    assert [step.keys for concern, step in steps.items() if ROTATED.h1(AMD) in concern.hashes] == [("decide",)]
 
 
 def test_removal_is_still_offered_if_no_mirror_can_be_compared():
