@@ -117,6 +117,15 @@ class TestUnavailableSource:
         refuse(team, path)
         assert run_hook(team) == answer(0, "unresolved")
 
+    def test_report_does_not_call_the_root_clean(self, team):
+        team.start(EXACT)
+        edit_resource(team)
+        refuse(team)
+        result = team.run_git_hook("--verbose")
+        assert result.code == 0
+        assert "▲ modules of dev" in result.out
+        assert "1 module warning" in result.out.splitlines()[-1]
+
     def test_own_entry_needs_the_source(self, team):
         team.start(EXACT)
         bump(team)
