@@ -136,7 +136,9 @@ def has_lock_file(team: Team, root: str) -> bool:
 )
 def test_fix_creates_an_unwanted_lock_file_only_on_request(two_roots: Team, arguments: list[str]) -> None:
     add_unlocked_roots(two_roots, ignore_templates())
-    two_roots.run("fix", *arguments)
+    # The hook stops the commit, so that the user can stage the new file.
+    is_hook = "--names-follow" in arguments
+    two_roots.run("fix", *arguments, expected=int(is_hook))
     assert has_lock_file(two_roots, "new")
     assert not has_lock_file(two_roots, TEMPLATE)
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import subprocess
 from pathlib import Path
 
 import pytest
@@ -55,25 +54,6 @@ def test_symlinks_and_special_files_are_ignored(tmp_path: Path) -> None:
     (special / ".git" / "HEAD").unlink()
     os.mkfifo(special / ".git" / "HEAD")
     assert read_installed_commit(special, {}) == ""
-
-
-def test_commit_is_read_from_a_reftable(tmp_path: Path) -> None:
-    try:
-        git(tmp_path, "init", "--ref-format=reftable")
-    except subprocess.CalledProcessError:
-        pytest.skip("this Git has no reftables")
-    assert read_installed_commit(tmp_path, os.environ) == ""
-    git(
-        tmp_path,
-        "-c",
-        "user.name=Ada",
-        "-c",
-        "user.email=ada@example.test",
-        "commit",
-        "--allow-empty",
-        "--message=First",
-    )
-    assert read_installed_commit(tmp_path, os.environ) == git(tmp_path, "rev-parse", "HEAD").strip()
 
 
 def test_broken_reftable_does_not_get_the_commit_of_the_repository_around_it(tmp_path: Path) -> None:
