@@ -28,7 +28,7 @@ def find_commands() -> list[str]:
         for block in _BLOCK.findall(text):
             lines = textwrap.dedent(block).replace("\\\n", "")
             # A script is saved to a file and run by `sh`, so the user's shell never reads it.
-            # test_scheduled_upgrade.py runs the documented one.
+            # test_scheduled_upgrade.py and test_recipes.py run the documented ones.
             is_script = lines.startswith("set -eu\n")
             if is_script:
                 continue
@@ -67,6 +67,7 @@ def test_shell_blocks_have_no_comments() -> None:
 def test_documented_commands_get_the_same_arguments_in_both_shells(tmp_path: Path) -> None:
     directory = tmp_path / "repository"
     directory.mkdir()
+    (directory / "SHA256SUMS").touch()  # The shell itself opens a redirected input.
     for command in find_commands():
         expected = paste(command, BASH, directory)
         assert expected, command

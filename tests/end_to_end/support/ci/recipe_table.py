@@ -54,7 +54,7 @@ RECIPES = {
         "organisations.md",
         "git clone",
         (SAVED_FILE,),
-        {Machine.break_clone_after_earlier_audit: "repository-missing"} | REGISTRY,
+        {Machine.break_clone_after_earlier_audit: "Cannot be read"} | REGISTRY,
         Machine.list_repositories,
     ),
     "air gap": Recipe(
