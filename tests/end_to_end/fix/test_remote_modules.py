@@ -17,6 +17,7 @@ from fakes.driver import Driver, drive
 from fakes.git_commands import git
 
 from lockwarden.tui.app import LockwardenApp
+from lockwarden.tui.review.fix_preview import FixScreen
 
 VERSIONS = {
     "1.0.0": {"main.tf": require_widget("< 2.0")},
@@ -98,6 +99,22 @@ def test_unit_starts_from_the_lock_file_of_its_remote_source(project: Project, t
     assert project.read_lock("unit") == project.render("old")
     assert "Created from the lock file of the unit's source module (unit)" in output
     assert "Reformatted" not in output
+
+
+def test_tui_says_that_a_unit_gets_the_lock_file_of_its_source(project: Project, tmp_path) -> None:
+    files = {"main.tf": require_widget(), LOCK_FILE: project.render("old")}
+    world = project.publish("old", "new", sites=[build_module_site({"1.0.0": files}, tmp_path / "locked")])
+    source = f'terraform {{\n  source = "{GIT_MODULE}?ref=v1.0.0"\n}}\n'
+    project.write({"unit/terragrunt.hcl": f'terraform_binary = "terraform"\n{source}'})
+
+    async def scenario(driver: Driver) -> None:
+        await driver.press("f")
+        await driver.reach(FixScreen)
+        assert "create the lock file from" in driver.prose
+        assert "standard format" not in driver.prose
+
+    setup = project.build_setup(world, paths=[project.directory / "unit"], recursive=True, platform=(LINUX,))
+    drive(LockwardenApp(setup), scenario)
 
 
 def test_module_cannot_read_outside_its_package(project: Project) -> None:
