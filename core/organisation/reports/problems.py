@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -28,12 +28,15 @@ from lockwarden.core.reports.model.problems import (
     identify_entry_findings,
     identify_file_finding,
 )
+from lockwarden.core.reports.model.reason_lines import HintLine, format_hint_line
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
+
+_SHARED_BAN_HINT: Final = "change the version constraint that applies to each root, or replace the provider"
 
 
 class _GroupedFinding(NamedTuple):
@@ -154,8 +157,15 @@ def _iter_file_occurrences(label: str, path: str, file: FileResult) -> Iterator[
     for finding in filter(is_reportable, iter_file_level_findings(file)):
         # A finding about a version constraint points at the configuration instead of the lock file.
         location = RepositoryLocation(label, finding.path or path, finding.line)
-        group = identify_file_finding(finding), identify_variant(finding)
-        yield _Occurrence(_GroupedFinding(group, finding), None, location, path)
+        yield _Occurrence(_GroupedFinding(_identify_file_group(finding), finding), None, location, path)
+
+
+def _identify_file_group(finding: Finding) -> Hashable:
+    problem = identify_file_finding(finding)
+    # One ban can reach hundreds of roots without a lock file. Their hints differ only in the constraint to change.
+    if finding.code is ProblemCode.VERSION_DENIED:
+        return problem
+    return problem, identify_variant(finding)
 
 
 def _find_line(provider: ProviderReview, finding: Finding) -> int | None:
@@ -170,6 +180,10 @@ def _merge(group: Sequence[_Occurrence]) -> SharedFinding:
     explanations = _select_explanations(findings)
     finding = keep_common_notes(explanations)
     locations = [occurrence.location for occurrence in group]
+
+    has_several_hints = any(member.hint != finding.hint for member in explanations)
+    if finding.code is ProblemCode.VERSION_DENIED and has_several_hints:
+        finding = _replace_hint(finding, _SHARED_BAN_HINT)
 
     has_several_messages = any(member.message != finding.message for member in explanations)
     if has_several_messages:
@@ -200,3 +214,8 @@ def _merge(group: Sequence[_Occurrence]) -> SharedFinding:
     if releases:
         return replace(shared, releases=releases, locations=tuple(files))
     return shared
+
+
+def _replace_hint(finding: Finding, hint: str) -> Finding:
+    notes = (line for line in finding.lines if not isinstance(line, HintLine))
+    return replace(finding, hint=hint, lines=(*notes, format_hint_line(hint)))

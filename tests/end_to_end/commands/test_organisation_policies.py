@@ -229,6 +229,29 @@ def test_constraint_of_a_shared_module_is_one_finding_with_every_lock_file(organ
     assert LOCK not in notes
 
 
+@pytest.mark.parametrize("shares_constraint", [False, True])
+def test_ban_is_one_finding_for_the_roots_without_a_lock_file(
+    organisation: Organisation, shares_constraint: bool
+) -> None:
+    files = {LOCK: organisation.project.render("old"), "main.tf": BACKEND + require_widget()}
+    configuration = require_widget("1.1.0")
+    if shares_constraint:
+        files["module/main.tf"] = configuration
+        configuration = 'module "app" {\n  source = "../module"\n}\n'
+    for root in ("dev", "prod"):
+        files[f"{root}/main.tf"] = BACKEND + configuration
+    organisation.clones.make("network", files)
+
+    findings = read_text_findings(organisation.audit(policy=render_ban("1.1.0"), expected=1).out)
+    (text,) = (text for text, _ in findings if "[version-denied]" in text)
+    notes, _, hint = text.partition("help:")
+    assert "dev/main.tf" in notes
+    assert "prod/main.tf" in notes
+    # The hint must not send one root to another root's constraint.
+    assert "dev/main.tf" not in hint
+    assert ("module/main.tf" in hint) is shares_constraint
+
+
 def test_json_splits_an_approval_only_by_the_values_that_it_shows(organisation: Organisation) -> None:
     trust = build_trust_setups(organisation.project)["approved"]
     record = trust.files[APPROVALS]
