@@ -9,8 +9,12 @@ from lockwarden.core.tfconfig.editing import splice_spans
 from lockwarden.core.tfconfig.parsing.lexer import ConfigScanner, ConfigTokenKind
 from lockwarden.core.tfconfig.parsing.syntax import Span
 
-_VERSION_TAG: Final = r"(?P<prefix>[\w./-]{0,200}?[/_-])??(?:v[0-9]+|[0-9]+\.[0-9]+)(?:[.+-][\w.+-]{0,200})?"
-"""Such as `v1`, `1.2.0` or `network/v1.2.0-rc1`. A bare number could be a ticket or a short commit ID."""
+_NUMBERS: Final = r"(?:v[0-9]+(?:\.[0-9]+){0,2}|[0-9]+(?:\.[0-9]+){1,2})"
+"""A bare number could be a ticket or a short commit ID, and four numbers could be an IP address."""
+_SUFFIX: Final = r"(?:-(?:alpha|beta|rc)?[0-9.-]{0,20})?(?:\+[\w.]{1,50})?"
+"""Other words would make a note such as `v2-breaks-prod` look like a version."""
+_VERSION_TAG: Final = rf"(?P<prefix>[\w./-]{{0,200}}?[/_-])??{_NUMBERS}{_SUFFIX}"
+"""Such as `v1`, `1.2.0` or `network/v1.2.0-rc1`."""
 _TAG: Final = re.compile(_VERSION_TAG, re.ASCII)
 _TAG_COMMENT: Final = re.compile(rf"# {_VERSION_TAG}[ \t]*(?P<other>(?:#|//).*)?", re.ASCII)
 """The comment of an earlier pin, which a user may have followed with another comment."""
@@ -64,7 +68,8 @@ def write_tag_comments(text: str, tags: Mapping[int, str]) -> str:
 
 def _choose_comment(comment: str, tag: str) -> str:
     earlier = _TAG_COMMENT.fullmatch(comment)
-    is_earlier_pin = earlier is not None and _could_name_release(earlier["prefix"] or "", tag)
+    # A note such as `CIS-2.1.1` or `PCI-DSS/3.2.1` looks like the tag `vpc-1.2.0`, and must not be deleted.
+    is_earlier_pin = earlier is not None and tag.startswith(earlier["prefix"] or "")
     if comment and not is_earlier_pin:
         return comment  # The user's own comment may be a directive for a linter.
     parts = []
@@ -73,11 +78,6 @@ def _choose_comment(comment: str, tag: str) -> str:
     if earlier is not None and earlier["other"]:
         parts.append(earlier["other"])
     return " ".join(parts)
-
-
-def _could_name_release(prefix: str, tag: str) -> bool:
-    """A note such as `CIS-2.1.1` or `do-not-bump-to-v2` looks like the tag `vpc-1.2.0`, and must not be deleted."""
-    return prefix.endswith("/") or tag.startswith(prefix)
 
 
 def _list_commented(line_ends: Mapping[int, _LineEnd], number: int, step: int) -> list[_LineEnd]:

@@ -16,6 +16,10 @@ def test_other_refs_are_no_version_tag(query):
     assert not find_version_tag(f"x.test/m{query}")
 
 
+def test_tag_gets_no_comment_that_a_later_pin_would_take_for_a_note():
+    assert not find_version_tag("x.test/m?ref=v1.2.0-acme")
+
+
 @table(
     ("before", "tag", "after"),
     [
@@ -33,7 +37,7 @@ def test_other_refs_are_no_version_tag(query):
         ('a = "@" # CIS-2.1.1\n', "v2", 'a = "@" # CIS-2.1.1\n'),
         ('a = "@" # do-not-bump-to-v2\n', "", 'a = "@" # do-not-bump-to-v2\n'),
         ('a = "@" # vpc-1.0\n', "vpc-2.0", 'a = "@" # vpc-2.0\n'),
-        ('a = "@" # vpc/v1.0\n', "", 'a = "@"\n'),
+        ('a = "@" # vpc/v1.0\n', "vpc/v2.0", 'a = "@" # vpc/v2.0\n'),
         ('a = "@" # v1.0-rc-1.2\n', "v2", 'a = "@" # v2\n'),
         ('a = "@"    # ours\n', "v2", 'a = "@"    # ours\n'),
         ('a = "@@@" # ours\nb = 1 # b\n', "v2", 'a = "@@@" # ours\nb = 1     # b\n'),
@@ -44,6 +48,23 @@ def test_other_refs_are_no_version_tag(query):
 )
 def test_comment_is_added_updated_or_removed(before, tag, after):
     assert write_tag_comments(before, {before.index('@"') + 2: tag}) == after
+
+
+@table(
+    "note",
+    [
+        "v2-breaks-prod",
+        "2.0-needs-state-migration",
+        "v1.2.0-do-not-upgrade",
+        "PCI-DSS/3.2.1",
+        "x.test/acme/vpc/releases/tag/v2.0.0",
+        "10.0.0.0",
+    ],
+)
+@table("tag", ["v2", ""])
+def test_note_that_resembles_a_version_is_kept(note, tag):
+    text = f'a = "@" # {note}\n'
+    assert write_tag_comments(text, {text.index('@"') + 2: tag}) == text
 
 
 SEPARATE = 'z = 10 # z\ny = 1  # y\na = "@@@"\nb = 1 // b\nc = 1\nd = 1  # d\n'
