@@ -61,7 +61,7 @@ def load_modules(
 ) -> LoadedModules:
     """Load the root modules and their module locks for `check` and its hook.
 
-    With `keeps_to_directories`, the directories among `paths` limit the search for the calls of changed entries.
+    With `keeps_to_directories`, the directories among `paths` limit the search for the calls of deleted entries.
     Blocks, but does not use the network. Raises InputError, ModuleLockError, GitError or ToolError.
     """
     search_roots = () if paths.lock_files is None or not recursive else paths.lock_files or (".",)

@@ -51,19 +51,27 @@ def find_bad_copies(review: ModuleReview) -> list[ModuleWarning]:
     """Return a warning for each installed copy that the hook should replace with the upstream module."""
     warnings: list[ModuleWarning] = []
     for listing in review.listings:
-        blocking = [listed for listed in listing.calls if _locks_unreviewed_files(listed)]
+        blocking = [listed for listed in listing.calls if _is_hidden_from_ci(listed)]
         for listed in listing.calls:
             # To skip a copy would also skip the copies of its nested modules.
-            if any(_contains(listed, other) for other in blocking):
+            # A `.tf` and a `.tofu` file can each have a call with the same key, and those calls share one copy.
+            if any(listed.key == other.key or _contains(listed, other) for other in blocking):
                 continue
             findings = (finding for finding in _list_problems(listed) if finding.code in _COPY_CODES)
             warnings += (_build_warning(WarningCase.INSTALLED_COPY, listing, listed, finding) for finding in findings)
     return warnings
 
 
-def _locks_unreviewed_files(listed: ListedCall) -> bool:
-    """The author has reviewed the installed copy. CI has none, so it cannot notice that the entry locks other files."""
-    return _is_own_edit(listed) and any(finding.code in _REVIEWED_FILES_CODES for finding in _list_problems(listed))
+def _is_hidden_from_ci(listed: ListedCall) -> bool:
+    """Return whether the installed copy shows a fault that CI, which has no copy, cannot notice."""
+    if not any(finding.code in _REVIEWED_FILES_CODES for finding in _list_problems(listed)):
+        return False
+    # The author has reviewed the installed copy, and the entry may lock other files.
+    if _is_own_edit(listed):
+        return True
+    # Without a locked revision, only the files show that a tag has moved.
+    comparison = listed.lock_comparison
+    return comparison is not None and comparison.entry is not None and not comparison.entry.revision
 
 
 def leave_to_ci(

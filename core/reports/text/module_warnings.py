@@ -17,7 +17,7 @@ _HINTS: Final = {
         "`init`. `lockwarden modules -r` has the details for every root"
     ),
     WarningCase.NOT_VERIFIED: (
-        "this check was left to CI. To repeat it here, run `lockwarden check --modules` with access to the source"
+        "this check was left to CI. To repeat it here, run `lockwarden check --modules -r` with access to the source"
     ),
     WarningCase.EXAMPLE: "CI will fail if it checks that directory. Update the call, or restore the entry",
 }

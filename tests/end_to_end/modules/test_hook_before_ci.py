@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -97,6 +98,18 @@ class TestInstalledCopy:
         assert run_hook(team) == answer(0, "changed")
 
         team.write({f"{COPY}/eks.vpc/main.tf": "# edited\n"})
+        assert run_hook(team) == answer(1, "changed")
+
+    def test_entry_without_a_revision_is_checked_by_its_copy(self, team):
+        team.start(EXACT)
+        team.write({LOCK: re.sub(r"(?m)^  revision .*\n", "", team.read_lock())})
+        team.commit()
+        team.install("dev", "vpc")
+        edit_resource(team)
+        assert run_hook(team) == answer(0)
+
+        team.publish("vpc", "1.0.0", "# moved")
+        team.install("dev", "vpc")
         assert run_hook(team) == answer(1, "changed")
 
     def test_merged_release_beside_the_old_copy(self, team):
@@ -250,6 +263,26 @@ class TestExample:
         assert not team.requested
         assert run_hook(team, "dev", "--", LOCK, CI="true") == answer(1, "unlocked")
         assert run_hook(team, "--recursive", "example", "--", LOCK) == answer(1, "unlocked")
+
+    def test_update_outside_args_is_verified(self, team):
+        team.write({"example/main.tf": RANGE})
+        team.start("")
+        team.publish("vpc", "1.1.0")
+        team.relock("vpc")
+        assert team.run_git_hook("dev", "--", LOCK).code == 0
+
+        team.publish("vpc", "1.1.0", "# moved")
+        assert team.run_git_hook("dev", "--", LOCK).code == 1
+
+    def test_bump_may_delete_the_entry_of_a_root_outside_args(self, team):
+        team.write({"example/backend.tf": BACKEND})
+        team.start(EXACT)
+        team.publish("vpc", "1.1.0")
+        team.root("dev", registry_call("vpc", "1.1.0"))
+        team.drop("vpc")
+        assert team.run("modules", "--lock", "dev").code == 0
+        assert team.run_git_hook("dev", "--", "dev/main.tf", LOCK).code == 0
+        assert team.run_git_hook("--", "dev/main.tf", LOCK).code == 1
 
 
 @pytest.mark.parametrize(

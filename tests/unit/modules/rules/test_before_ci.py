@@ -19,6 +19,7 @@ from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
 from lockwarden.core.values import Client
 
 ENTRY = LockedModule(source="a/b/c", version="", revision="a" * 40, files=(), by="Ada", at=datetime.now(UTC))
+NO_REVISION = replace(ENTRY, revision="")
 CURRENT = Resolved(revision=ENTRY.revision, description="")
 DOWN = Unresolved(reason="down", hint="", is_outage=True)
 EXACT = SourceClassification(kind="registry", pinning=Pinning.NAMED, reason="")
@@ -49,13 +50,19 @@ def make_review(*calls):
         ({"lock_comparison": EDITED, "lock_change": MERGED}, ["module-changed"]),
         ({"lock_comparison": EDITED, "lock_change": ADDED}, []),
         ({"lock_comparison": EDITED, "lock_change": ADDED, "resolution": DOWN}, []),
+        ({"lock_comparison": replace(EDITED, entry=NO_REVISION)}, []),
+        ({"lock_comparison": replace(UNREADABLE, entry=NO_REVISION)}, []),
+        (
+            {"lock_comparison": LockComparison(entry=NO_REVISION), "installed": InstalledState.MISSING},
+            ["module-missing"],
+        ),
         ({"lock_comparison": UNREADABLE}, ["module-not-compared"]),
         ({"lock_comparison": UNREADABLE, "lock_change": ADDED}, []),
         ({"installed": InstalledState.MISSING, "lock_change": ADDED}, ["module-missing"]),
         ({"installed": InstalledState.OTHER_SOURCE, "lock_change": ADDED}, ["module-other-source"]),
     ],
 )
-def test_bad_copy_warns_unless_the_own_change_locks_other_files(fields, codes):
+def test_bad_copy_warns_unless_ci_cannot_notice_the_fault(fields, codes):
     warnings = find_bad_copies(make_review(make_call(**fields)))
     assert [(warning.case, warning.root, warning.code) for warning in warnings] == [
         (WarningCase.INSTALLED_COPY, "dev", code) for code in codes
@@ -66,6 +73,12 @@ def test_copy_is_not_skipped_if_a_nested_copy_blocks():
     calls = [make_call(key, lock_comparison=EDITED) for key in ("eks", "ek", "eks.db")]
     blocking = make_call("eks.vpc", lock_comparison=EDITED, lock_change=ADDED)
     assert [warning.listed.key for warning in find_bad_copies(make_review(*calls, blocking))] == ["ek", "eks.db"]
+
+
+def test_copy_is_not_skipped_for_another_call_with_the_same_key():
+    in_tf = make_call(lock_comparison=EDITED, lock_change=ADDED)
+    in_tofu = make_call(installed=InstalledState.OTHER_SOURCE)
+    assert find_bad_copies(make_review(in_tf, in_tofu)) == []
 
 
 def test_skipped_copy_includes_its_nested_modules_and_no_others():
