@@ -48,6 +48,7 @@ def make_review(*calls):
         ({"resolution": DOWN}, []),
         ({"lock_comparison": EDITED}, ["module-changed"]),
         ({"lock_comparison": EDITED, "lock_change": MERGED}, ["module-changed"]),
+        ({"lock_comparison": replace(EDITED, entry=None), "lock_change": MERGED}, ["module-changed"]),
         ({"lock_comparison": EDITED, "lock_change": ADDED}, []),
         ({"lock_comparison": EDITED, "lock_change": ADDED, "resolution": DOWN}, []),
         ({"lock_comparison": replace(EDITED, entry=NO_REVISION)}, []),
