@@ -23,6 +23,14 @@ def build_question():
     return ConfirmScreen(Confirmation(title="Save?", rows=(), safe="Cancel", risky="Save"))
 
 
+def build_read_only_diff():
+    return FileDiffScreen((), title="main.tf", writing=False)
+
+
+def build_error():
+    return ConfirmScreen(Confirmation(title="Nothing was written", rows=(), safe="Back"))
+
+
 def build_choice():
     return ChoiceScreen("Unsaved edits", "They would be lost.", (RELOAD, QUIT))
 
@@ -52,9 +60,17 @@ def expect(build, keys, results, *, turns=0):
 
 
 @pytest.mark.parametrize(
-    ("build", "results"), [(build_preview, [False]), (build_question, []), (build_choice, []), (build_links, [])]
+    ("build", "results"),
+    [
+        (build_preview, [False]),
+        (build_question, [False]),
+        (build_read_only_diff, []),
+        (build_error, []),
+        (build_choice, []),
+        (build_links, []),
+    ],
 )
-def test_search_answers_nothing_at_any_speed(build, results):
+def test_search_cancels_only_a_dialog_that_a_later_yes_would_confirm(build, results):
     keys = ["slash", *"mirrory", "enter"]
     drive(app_of(every_verdict()), *(expect(build, keys, results, turns=turns) for turns in range(4)))
 

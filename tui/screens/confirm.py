@@ -50,6 +50,10 @@ class ConfirmScreen(GuardedDialog[bool]):
         super().__init__()
         self._dialog = dialog
 
+    @property
+    def can_be_confirmed(self) -> bool:
+        return bool(self._dialog.risky)
+
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
             with VerticalScroll(can_focus=False):

@@ -57,6 +57,11 @@ class GuardedScreen(HintKeysScreen[_Result]):
         is_dialog = self.is_modal or bool(self.ANSWERS)
         return is_dialog and not self.IS_FORM and not isinstance(self.focused, Input)
 
+    @property
+    def can_be_confirmed(self) -> bool:
+        """Whether `y` has an effect. Such a screen returns False if it is cancelled."""
+        return False
+
     def is_answer(self, key: str) -> bool:
         active = self.active_bindings.get(key)
         return active is not None and active.binding.action in self.ANSWERS

@@ -123,6 +123,11 @@ def test_only_a_deliberate_answer_writes(project, disk, monkeypatch, name, accid
         elif accident.startswith("early "):
             typist.type_ahead(kind, accident.removeprefix("early "))
         await take_steps(d, steps[-1:])
+        if (name, accident) == ("save a key", "word in progress"):
+            # The `e` of "sentry" is the key for exporting. It starts an ignored word, whose enter cancels the question.
+            await d.settle()
+            assert not d.shows(kind)
+            await take_steps(d, steps[-1:])
         await d.until(lambda: d.shows(kind) or is_preview_cancelled(d))
         if not d.shows(kind):
             await hit(d, *"sentry")
