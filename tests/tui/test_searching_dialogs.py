@@ -35,6 +35,10 @@ def build_choice():
     return ChoiceScreen("Unsaved edits", "They would be lost.", (RELOAD, QUIT))
 
 
+def build_offer_to_reload():
+    return ChoiceScreen("Files changed on disk", "Reload them?", (RELOAD,))
+
+
 def build_links():
     return LinksScreen((("first", "https://first.example"), ("second", "https://second.example")))
 
@@ -66,11 +70,12 @@ def expect(build, keys, results, *, turns=0):
         (build_question, [False]),
         (build_read_only_diff, []),
         (build_error, []),
-        (build_choice, []),
+        (build_choice, [""]),
+        (build_offer_to_reload, []),
         (build_links, []),
     ],
 )
-def test_search_cancels_only_a_dialog_that_a_later_yes_would_confirm(build, results):
+def test_search_cancels_only_a_dialog_in_which_a_later_yes_would_do_harm(build, results):
     keys = ["slash", *"mirrory", "enter"]
     drive(app_of(every_verdict()), *(expect(build, keys, results, turns=turns) for turns in range(4)))
 

@@ -70,6 +70,10 @@ class ChoiceScreen(GuardedDialog[str]):
             *head, Content(""), *wrap_hanging(Content(""), render_plain(render_hint_text(self._text)), width)
         )
 
+    def cancel_if_risky(self) -> None:
+        if self._is_shortcut("y"):
+            self.dismiss("")
+
     def is_answer(self, key: str) -> bool:
         return self._is_shortcut(key) or super().is_answer(key)
 

@@ -28,6 +28,8 @@ class Confirmation(Struct, frozen=True, kw_only=True):
     safe: str
     risky: str = ""
     """Empty for a dialog with a single button."""
+    must_be_read: bool = False
+    """Whether a dialog with two buttons reports an error, and must stay open like a dialog with one."""
 
 
 class ConfirmScreen(GuardedDialog[bool]):
@@ -50,9 +52,9 @@ class ConfirmScreen(GuardedDialog[bool]):
         super().__init__()
         self._dialog = dialog
 
-    @property
-    def can_be_confirmed(self) -> bool:
-        return bool(self._dialog.risky)
+    def cancel_if_risky(self) -> None:
+        if self._dialog.risky and not self._dialog.must_be_read:
+            self.dismiss(False)
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):

@@ -57,10 +57,8 @@ class GuardedScreen(HintKeysScreen[_Result]):
         is_dialog = self.is_modal or bool(self.ANSWERS)
         return is_dialog and not self.IS_FORM and not isinstance(self.focused, Input)
 
-    @property
-    def can_be_confirmed(self) -> bool:
-        """Whether `y` has an effect. Such a screen returns False if it is cancelled."""
-        return False
+    def cancel_if_risky(self) -> None:
+        """Cancel the screen if a `y` would write a file or discard work. By default, a screen stays open."""
 
     def is_answer(self, key: str) -> bool:
         active = self.active_bindings.get(key)

@@ -1,6 +1,7 @@
 """A key means what was on the screen when it was pressed."""
 
 from contextlib import nullcontext
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -473,3 +474,29 @@ def test_enter_after_an_ignored_word_leaves_an_error_open(project, disk):
         assert d.shows(ConfirmScreen)
 
     clean(project)(scenario)
+
+
+def test_search_leaves_an_error_open_that_offers_to_reload(project):
+    async def scenario(d):
+        await preview(d, WRITERS["decisions"])
+        for lock_file in map(Path, d.app.files.sessions):
+            lock_file.write_text(lock_file.read_text() + "# Edited in another window.\n")
+        await d.press("y")
+        await d.reach(ConfirmScreen)
+        assert d.screen.query("#risky")
+        await hit(d, "slash", *"widget", "enter")
+        assert d.shows(ConfirmScreen)
+
+    planted(project)(scenario)
+
+
+def test_copying_after_a_search_does_not_quit_without_saving(project):
+    async def scenario(d):
+        await d.press("n", "space", "q")
+        await d.reach(QuitScreen)
+        await hit(d, "slash", *"widget", "enter", "y")
+        await d.settle()
+        assert d.shows(ReviewScreen)
+        assert d.app.return_value is None
+
+    planted(project)(scenario)
