@@ -13,10 +13,13 @@ _NUMBERS: Final = r"(?:v[0-9]+(?:\.[0-9]+){0,2}|[0-9]+(?:\.[0-9]+){1,2})"
 """A bare number could be a ticket or a short commit ID, and four numbers could be an IP address."""
 _SUFFIX: Final = r"(?:-(?:alpha|beta|rc)?[0-9.-]{0,20})?(?:\+[\w.]{1,50})?"
 """Other words would make a note such as `v2-breaks-prod` look like a version."""
-_VERSION_TAG: Final = rf"(?P<prefix>[\w./-]{{0,200}}?[/_-])??{_NUMBERS}{_SUFFIX}"
+_VERSION: Final = _NUMBERS + _SUFFIX
+_PREFIX: Final = r"[\w./-]{0,200}[/_-]"
+_LABEL: Final = "pinned from"
+"""Without it, a later pin could not tell the tag `vpc-1.2.0` from a user's note such as `CIS-2.1.1`."""
+_TAG: Final = re.compile(rf"(?:{_PREFIX})?{_VERSION}", re.ASCII)
 """Such as `v1`, `1.2.0` or `network/v1.2.0-rc1`."""
-_TAG: Final = re.compile(_VERSION_TAG, re.ASCII)
-_TAG_COMMENT: Final = re.compile(rf"# {_VERSION_TAG}[ \t]*(?P<other>(?:#|//).*)?", re.ASCII)
+_TAG_COMMENT: Final = re.compile(rf"# (?:{_LABEL} {_PREFIX})?{_VERSION}[ \t]*(?P<other>(?:#|//).*)?", re.ASCII)
 """The comment of an earlier pin, which a user may have followed with another comment."""
 
 
@@ -68,13 +71,13 @@ def write_tag_comments(text: str, tags: Mapping[int, str]) -> str:
 
 def _choose_comment(comment: str, tag: str) -> str:
     earlier = _TAG_COMMENT.fullmatch(comment)
-    # A note such as `CIS-2.1.1` or `PCI-DSS/3.2.1` looks like the tag `vpc-1.2.0`, and must not be deleted.
-    is_earlier_pin = earlier is not None and tag.startswith(earlier["prefix"] or "")
-    if comment and not is_earlier_pin:
+    if comment and earlier is None:
         return comment  # The user's own comment may be a directive for a linter.
     parts = []
-    if tag:
+    if re.fullmatch(_VERSION, tag):
         parts.append(f"# {tag}")
+    elif tag:
+        parts.append(f"# {_LABEL} {tag}")
     if earlier is not None and earlier["other"]:
         parts.append(earlier["other"])
     return " ".join(parts)

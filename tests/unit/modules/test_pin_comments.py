@@ -36,8 +36,9 @@ def test_tag_gets_no_comment_that_a_later_pin_would_take_for_a_note():
         ('a = "@" # v3.0 breaks DNS\n', "v2", 'a = "@" # v3.0 breaks DNS\n'),
         ('a = "@" # CIS-2.1.1\n', "v2", 'a = "@" # CIS-2.1.1\n'),
         ('a = "@" # do-not-bump-to-v2\n', "", 'a = "@" # do-not-bump-to-v2\n'),
-        ('a = "@" # vpc-1.0\n', "vpc-2.0", 'a = "@" # vpc-2.0\n'),
-        ('a = "@" # vpc/v1.0\n', "vpc/v2.0", 'a = "@" # vpc/v2.0\n'),
+        ('a = "@"\n', "vpc/v2.0", 'a = "@" # pinned from vpc/v2.0\n'),
+        ('a = "@" # pinned from vpc-1.0 # ours\n', "v2", 'a = "@" # v2 # ours\n'),
+        ('a = "@" # pinned from our fork\n', "v2", 'a = "@" # pinned from our fork\n'),
         ('a = "@" # v1.0-rc-1.2\n', "v2", 'a = "@" # v2\n'),
         ('a = "@"    # ours\n', "v2", 'a = "@"    # ours\n'),
         ('a = "@@@" # ours\nb = 1 # b\n', "v2", 'a = "@@@" # ours\nb = 1     # b\n'),
@@ -65,6 +66,20 @@ def test_comment_is_added_updated_or_removed(before, tag, after):
 def test_note_that_resembles_a_version_is_kept(note, tag):
     text = f'a = "@" # {note}\n'
     assert write_tag_comments(text, {text.index('@"') + 2: tag}) == text
+
+
+TAGS = ["v1.2.0", "1.3-rc.1", "vpc/v1.2.0", "network-2.0", "refs/tags/v1", "v5.1.0-acme-v1", "v1.2.0-tf-0.13"]
+
+
+@table("first", TAGS)
+@table("second", [*TAGS, "main", "vpc/v1.2.1-hotfix"])
+def test_second_pin_leaves_nothing_of_the_first(first, second):
+    def pin(text, ref):
+        return write_tag_comments(text, {text.index('@"') + 2: find_version_tag(f"x.test/m?ref={ref}")})
+
+    line = 'a = "@"\n'
+    assert first in pin(line, first)
+    assert pin(pin(line, first), second) == pin(line, second)
 
 
 SEPARATE = 'z = 10 # z\ny = 1  # y\na = "@@@"\nb = 1 // b\nc = 1\nd = 1  # d\n'
