@@ -10,6 +10,7 @@ from builders.policies import STRANGER, key, policy
 from builders.review_contexts import build_context
 
 from lockwarden.cli.commands.organisation import render_organisation_report
+from lockwarden.core.organisation.reports.problems import list_problems
 from lockwarden.core.organisation.reports.rows import OrganisationTables
 from lockwarden.core.policy.model import NO_POLICY, DenyRule, Policy, Rule
 
@@ -47,3 +48,10 @@ def test_key_is_described_for_all_its_repositories(policies, words, trusted, is_
         assert words in re.sub(r"[`\\]", "", render_organisation_report(tables, output_format))
     assert tables.result.inventory.keys[0].pins.is_complete is is_complete
     assert json.loads(render_organisation_report(tables, "json"))["keys"][0]["trusted"] == trusted
+
+
+def test_key_change_of_two_providers_advises_a_pin() -> None:
+    """Each provider has its own hint. Only a ban's hints may be replaced with a shared one."""
+    (shared,) = list_problems(build_tables(OTHER_PIN).result)
+    assert shared.finding.code == "key-changed"
+    assert f'signing_key "{FINGERPRINT}"' in shared.finding.hint
