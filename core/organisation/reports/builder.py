@@ -83,6 +83,8 @@ def _describe_repository(row: RepositoryRow) -> Item:
 def _build_diagnostic(shared: SharedFinding, names: ProviderNames, *, full: bool) -> ReportDiagnostic:
     finding = shared.finding
     hints = [finding.hint, *(reason.text for reason in finding.all_reasons if reason.tone is Tone.ADVICE)]
+    if shared.hides_hint:
+        hints = []
     notes = list(truncate_lines(_list_notes(finding), _MAX_REASONS))
     message = shared.message
     if shared.subject and finding.reasons:

@@ -28,7 +28,7 @@ from lockwarden.core.reports.model.problems import (
     identify_entry_findings,
     identify_file_finding,
 )
-from lockwarden.core.reports.model.reason_lines import HintLine, format_hint_line
+from lockwarden.core.reports.model.reason_lines import HintLine
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
@@ -36,7 +36,7 @@ from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
 
-_SHARED_BAN_HINT: Final = "change the version constraint that applies to each root, or replace the provider"
+_OWN_FIX_NOTE: Final = "each root needs its own fix: change its version constraint, or replace the provider"
 
 
 class _GroupedFinding(NamedTuple):
@@ -182,8 +182,11 @@ def _merge(group: Sequence[_Occurrence]) -> SharedFinding:
     locations = [occurrence.location for occurrence in group]
 
     has_several_hints = any(member.hint != finding.hint for member in explanations)
-    if finding.code is ProblemCode.VERSION_DENIED and has_several_hints:
-        finding = _replace_hint(finding, _SHARED_BAN_HINT)
+    # The first root's hint would send the other roots to a constraint that does not apply to them.
+    hides_hint = finding.code is ProblemCode.VERSION_DENIED and has_several_hints
+    if hides_hint:
+        notes = (line for line in finding.lines if not isinstance(line, HintLine))
+        finding = replace(finding, lines=(*notes, _OWN_FIX_NOTE))
 
     has_several_messages = any(member.message != finding.message for member in explanations)
     if has_several_messages:
@@ -199,6 +202,7 @@ def _merge(group: Sequence[_Occurrence]) -> SharedFinding:
         message=finding.message,
         subject=finding.subject,
         locations=tuple(dict.fromkeys(locations)),
+        hides_hint=hides_hint,
     )
     if finding.code is ProblemCode.UNCHECKED:
         count = len({member.subject for member in findings})
@@ -214,8 +218,3 @@ def _merge(group: Sequence[_Occurrence]) -> SharedFinding:
     if releases:
         return replace(shared, releases=releases, locations=tuple(files))
     return shared
-
-
-def _replace_hint(finding: Finding, hint: str) -> Finding:
-    notes = (line for line in finding.lines if not isinstance(line, HintLine))
-    return replace(finding, hint=hint, lines=(*notes, format_hint_line(hint)))

@@ -47,6 +47,8 @@ class SharedFinding(Struct, frozen=True, kw_only=True, dict=True):
     """The subject of the finding, or empty if `message` summarizes unchecked hashes."""
     releases: tuple[tuple[ProviderAddress, Version | None], ...] = ()
     """The affected releases, if this finding stands for one cause that several of them share."""
+    hides_hint: bool = False
+    """Whether reports must leave out the finding's hint, because it applies only to the first occurrence."""
 
     @property
     def labels(self) -> tuple[str, ...]:

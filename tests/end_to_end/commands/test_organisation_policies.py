@@ -250,6 +250,8 @@ def test_ban_is_one_finding_for_the_roots_without_a_lock_file(
     # The hint must not send one root to another root's constraint.
     assert "dev/main.tf" not in hint
     assert ("module/main.tf" in hint) is shares_constraint
+    page = organisation.audit("--format=html", policy=render_ban("1.1.0"), expected=1).out
+    assert ("change this constraint" in page) is shares_constraint
 
 
 def test_json_splits_an_approval_only_by_the_values_that_it_shows(organisation: Organisation) -> None:
