@@ -119,7 +119,7 @@ def documented(
 
 NOT_RUN: Final[Mapping[str, str]] = {
     "approve-sign": "needs an SSH key",
-    'organisation names.txt --clones "$clones" --report json:report.json': "test_organisation_script.py runs it",
+    'organisation names.txt --clones "$clones" --report json:report.json "$@"': "test_organisation_script.py runs it",
 }
 """Examples whose options are validated but which are not run, with the reason."""
 SERVES: Final = "serve"
