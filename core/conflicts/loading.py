@@ -135,6 +135,9 @@ def resolve_lock_file(
     """
     second_reader, checker = finder.second_reader, finder.configurations
     required = checker.model.read_for_lock_file(Path(conflict.path), conflict.client) if checker else NOTHING_REQUIRED
+    # A Stack's header does not name `terraform init`, and OpenTofu's addresses would match none of its constraints.
+    if required.is_terraform_stack:
+        conflict = replace(conflict, client=Client.TERRAFORM)
     format_path = partial(format_path_from, Path(conflict.path).parent)
     result = resolve_conflict(conflict, reviews, choices, required=required, format_path=format_path)
     if result.unresolved:

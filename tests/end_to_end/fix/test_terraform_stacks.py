@@ -167,15 +167,16 @@ def test_stack_is_not_downgraded_for_the_readers_that_hold_an_edit_back(project:
     assert project.read_lock("app") == project.render("newest")
 
 
+@pytest.mark.parametrize("command", ["terraform init", "terraform stacks providers-lock"])
 @pytest.mark.parametrize(("ceiling", "resolved"), [("~> 1.0.0", "newest"), ("~> 1.0", "new")])
 def test_resolve_ignores_only_a_ceiling_that_every_side_has_passed(
-    project: Project, ceiling: str, resolved: str
+    project: Project, ceiling: str, resolved: str, command: str
 ) -> None:
     write_stack(project, "new", ceiling)
     conflict = f"<<<<<<< ours\n{project.render('new')}=======\n{project.render('newest')}>>>>>>> theirs\n"
-    project.write({f"app/{LOCK_FILE}": conflict})
+    project.write({f"app/{LOCK_FILE}": conflict.replace("terraform init", command)})
     project.run("resolve", "--write", "--platform=auto", "app")
-    assert project.read_lock("app") == project.render(resolved)
+    assert project.read_lock("app") == project.render(resolved).replace("terraform init", command)
 
 
 @pytest.mark.parametrize(("component", "is_served"), [("~> 1.0.0", True), ("~> 2.0", False)])
