@@ -30,6 +30,16 @@ def list_locked_copies(
     return [directory in locked for directory in directories]
 
 
+def find_lock_file_at_computed_path(
+    unit: Path, model: RepositoryModel, select_ignored: Callable[[Iterable[Path]], Mapping[Path, IgnoreRule]]
+) -> Path | None:
+    """Return a lock file to commit in a directory that fits the computed `path` of one of the unit's copies."""
+    copies = model.get_index(unit).placed_units.get(unit, ())
+    directories = (path for copy in copies for path in _iter_possible_directories(copy, model))
+    lock_files = set(filter(model.files.exists, (path / LOCK_FILE_NAME for path in directories)))
+    return min(lock_files.difference(select_ignored(lock_files)), default=None)
+
+
 def _iter_possible_directories(copy: PlacedUnit, model: RepositoryModel) -> Iterator[Path]:
     """Yield the existing directories that fit a partly known path, except those of other units."""
     known_start = copy.partial_directory.partition(UNKNOWN_TEXT)[0]

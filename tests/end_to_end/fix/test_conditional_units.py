@@ -97,6 +97,30 @@ def test_expanded_unit_gets_no_lock_file_if_a_copy_has_one(
     assert (project.directory / "units/app" / LOCK_FILE).exists() is not is_copy
 
 
+def test_named_unit_gets_no_lock_file_that_would_replace_those_of_its_expansion(project: Project) -> None:
+    project.publish("old", "newest")
+    locked = project.render("old", constraints=">= 1.0.0")
+    project.write(CATALOG | {STACK: render_expansion("${each.key}"), f"{GENERATED}/api/{LOCK_FILE}": locked})
+    project.commit()
+    assert f"{GENERATED}/api/{LOCK_FILE}" in project.run("fix", "units/app", expected=2).out
+    assert not (project.directory / "units/app" / LOCK_FILE).exists()
+
+    project.run("fix", "-r", "live")
+    assert not (project.directory / "units/app" / LOCK_FILE).exists()
+    project.write({f"units/app/{LOCK_FILE}": locked})
+    project.run("fix", "units/app")
+    assert project.read_lock("units/app") == locked
+
+
+def test_ignored_copy_does_not_stop_the_lock_file_of_a_named_unit(project: Project) -> None:
+    project.publish("old")
+    project.write(CATALOG | {STACK: render_expansion("${each.key}"), ".gitignore": ".terragrunt-stack/\n"})
+    project.commit()
+    project.write({f"{GENERATED}/api/{LOCK_FILE}": project.render("old")})
+    project.run("fix", "units/app", "--client=terraform")
+    assert 'version     = "1.0.0"' in project.read_lock("units/app")
+
+
 def test_locked_copy_does_not_show_that_every_element_is_locked(project: Project) -> None:
     project.publish("old")
     stack = render_expansion("${each.key}", '["api", "web"]')
