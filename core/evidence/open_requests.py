@@ -13,7 +13,10 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress
 
 _INCOMPLETE_OUTCOMES: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
-_UNFINISHED_CODES: Final = frozenset({ProblemCode.AUDIT_OUT_OF_TIME, ProblemCode.SIGNATURE_NOT_CHECKED})
+_UNFINISHED_CODES: Final = frozenset(
+    {ProblemCode.AUDIT_OUT_OF_TIME, ProblemCode.PROXY_REFUSED, ProblemCode.SIGNATURE_NOT_CHECKED}
+)
+"""These say nothing about the release. Behind a proxy, a host that is down shows as the proxy's refusal."""
 
 
 class OpenRequest(Struct, frozen=True):

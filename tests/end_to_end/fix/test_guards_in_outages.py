@@ -109,6 +109,22 @@ def test_timeout_is_a_temporary_failure(project: Project, pattern: str, platform
     assert_waits(project, "upgrade", "widget", "--timeout=3", f"--platform={platform}")
 
 
+@pytest.mark.parametrize("pattern", [OLD_SIGNATURE, OLD_MAC_PACKAGE])
+def test_host_that_the_proxy_does_not_reach_is_a_temporary_failure(project: Project, pattern: str) -> None:
+    world = project.publish("old", "new")
+
+    def respond(host: str, path: str, headers) -> Response:
+        if re.search(pattern, path):
+            return Response(status=302, headers=(("Location", f"https://files.elsewhere.test{path}"),))
+        return world.respond(host, path)
+
+    project.server.serve(respond)
+    assert "files.elsewhere.test" in assert_waits(project, "upgrade", "widget")
+    project.write({POLICY: pin(project.releases["new"])})
+    run(project, "upgrade", "widget", f"--platform={LINUX}", f"--platform={DARWIN}", expected=0)
+    assert locks(project, "new", DARWIN)
+
+
 def test_timeout_removes_no_own_build(project: Project) -> None:
     project.write({LOCK_FILE: project.render("old", project.releases["windows replaced"].packages[WINDOWS].h1)})
     world = project.publish("old", mirrored=["windows replaced"], mirror_lists_hashes=False)
@@ -130,6 +146,13 @@ class TestPlatforms:
         project.run("fix")
         fail_requests(project, world, OLD_MAC_PACKAGE, 404)
         run(project, "fix", expected=0)
+
+    def test_hook_that_waits_for_the_committed_version_names_its_way_out(self, project: Project) -> None:
+        project.commit()
+        fail_requests(project, project.publish("old", "new"), OLD_MAC_PACKAGE)
+        run(project, "upgrade", "widget", f"--platform={LINUX}", expected=0)
+        assert "`args`" in assert_waits(project, "fix", "--names-follow", "--", LOCK_FILE)
+        run(project, "fix", f"--platform={LINUX}", "--names-follow", "--", LOCK_FILE, expected=0)
 
     def test_relocked_entry_that_has_the_failing_platform_need_not_wait(self, project: Project) -> None:
         project.commit()
