@@ -124,3 +124,16 @@ def test_organisation_applies_the_policys_copy_of_a_key(project: Project, key_ma
     project.commit()
     assert [key["state"] for key in json.loads(audit_organisation(project, "json"))["keys"]] == ["revoked"]
     assert "signed by a rejected key" in audit_organisation(project, "html")
+
+
+def test_organisation_shows_an_expired_key_although_a_policy_renews_it(project: Project, key_maker) -> None:
+    now = datetime.now(UTC)
+    key = key_maker.make("old <old@example.test>", created=now - timedelta(days=30), expires=now - timedelta(days=1))
+    project.releases["old"] = make_release(key_maker, key, ADDRESS, "1.0.0")
+    project.publish("old")
+    key_maker.run(["--quick-set-expire", key.fingerprint, "never"], at=now - timedelta(days=3))
+    renewed = key_maker.run(["--armor", "--export", key.fingerprint]).decode()
+    policy = render_rule(f'signing_key "{key.fingerprint}"', 'public_key = "key.asc"')
+    project.write({LOCK_FILE: project.render("old"), POLICY: policy, "key.asc": renewed})
+    project.commit()
+    assert [key["state"] for key in json.loads(audit_organisation(project, "json"))["keys"]] == ["expired"]
