@@ -30,11 +30,11 @@ def list_locked_copies(
     return [directory in locked for directory in directories]
 
 
-def find_lock_file_at_computed_path(
+def find_expanded_lock_file(
     unit: Path, model: RepositoryModel, select_ignored: Callable[[Iterable[Path]], Mapping[Path, IgnoreRule]]
 ) -> Path | None:
-    """Return a lock file to commit in a directory that fits the computed `path` of one of the unit's copies."""
-    copies = model.get_index(unit).placed_units.get(unit, ())
+    """Return a lock file to commit in a directory that fits the `path` of one of the unit's expansions."""
+    copies = [copy for copy in model.get_index(unit).placed_units.get(unit, ()) if copy.is_expanded]
     directories = (path for copy in copies for path in _iter_possible_directories(copy, model))
     lock_files = set(filter(model.files.exists, (path / LOCK_FILE_NAME for path in directories)))
     return min(lock_files.difference(select_ignored(lock_files)), default=None)

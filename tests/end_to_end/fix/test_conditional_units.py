@@ -102,7 +102,10 @@ def test_named_unit_gets_no_lock_file_that_would_replace_those_of_its_expansion(
     locked = project.render("old", constraints=">= 1.0.0")
     project.write(CATALOG | {STACK: render_expansion("${each.key}"), f"{GENERATED}/api/{LOCK_FILE}": locked})
     project.commit()
-    assert f"{GENERATED}/api/{LOCK_FILE}" in project.run("fix", "units/app", expected=2).out
+    output = project.run("fix", "units/app", expected=1).out
+    assert list_codes(output) == ["fix-refused"]
+    assert f"{GENERATED}/api/{LOCK_FILE}" in output
+    project.run("upgrade", "--all", "units/app", f"{GENERATED}/api", "--dry-run")
     assert not (project.directory / "units/app" / LOCK_FILE).exists()
 
     project.run("fix", "-r", "live")
@@ -112,10 +115,28 @@ def test_named_unit_gets_no_lock_file_that_would_replace_those_of_its_expansion(
     assert project.read_lock("units/app") == locked
 
 
-def test_ignored_copy_does_not_stop_the_lock_file_of_a_named_unit(project: Project) -> None:
+def test_named_unit_of_an_expanded_stack_gets_no_lock_file(project: Project) -> None:
     project.publish("old")
-    project.write(CATALOG | {STACK: render_expansion("${each.key}"), ".gitignore": ".terragrunt-stack/\n"})
+    outer = 'stack "s" {\nsource = "../inner"\npath = each.key\nexpansion {\nfor_each = toset(["eu"])\n}\n}\n'
+    inner = render_unit("app", "new", source="${get_repo_root()}/units/app")
+    copy = f"{GENERATED}/eu/.terragrunt-stack/app/{LOCK_FILE}"
+    project.write(CATALOG | {STACK: outer, "inner/terragrunt.stack.hcl": inner, copy: project.render("old")})
     project.commit()
+    assert list_codes(project.run("fix", "units/app", expected=1).out) == ["fix-refused"]
+
+
+@pytest.mark.parametrize("reason", ["ignored copy", "deleted lock file", "no expansion"])
+def test_named_unit_gets_a_lock_file_beside_another_one(project: Project, reason: str) -> None:
+    project.publish("old")
+    project.write(CATALOG | {STACK: render_expansion("${each.key}")})
+    if reason == "ignored copy":
+        project.write({".gitignore": ".terragrunt-stack/\n"})
+    elif reason == "deleted lock file":
+        project.write({f"units/app/{LOCK_FILE}": project.render("old")})
+    else:
+        project.write({STACK: render_unit("app", "new", path='${get_env("NAME")}')})
+    project.commit()
+    (project.directory / "units/app" / LOCK_FILE).unlink(missing_ok=True)
     project.write({f"{GENERATED}/api/{LOCK_FILE}": project.render("old")})
     project.run("fix", "units/app", "--client=terraform")
     assert 'version     = "1.0.0"' in project.read_lock("units/app")
