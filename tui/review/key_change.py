@@ -19,7 +19,7 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning
-from lockwarden.core.values import Version
+from lockwarden.core.values import ProblemCode, Version
 from lockwarden.core.values.hints import find_remedy
 from lockwarden.core.values.remedies import LockVersion, PinKey
 from lockwarden.core.values.signing_keys import KeySeen
@@ -45,6 +45,8 @@ class KeyChange(NamedTuple):
     """Why the key needs extra care, for the preview of the pin."""
     other_version: Version | str | None
     """A version that needs no new key, if the refusal names one."""
+    failure: str
+    """Why the key could not be compared with the old version's. Empty if the key is known to be new."""
 
 
 class KeyChoice(Enum):
@@ -57,7 +59,8 @@ def find_key_change(result: FixResult) -> KeyChange | None:
     changes = [change for file in result.files for change in _iter_key_changes(file)]
     if not changes:
         return None
-    first = changes[0]
+    # An outage in one root must not hide that another root has shown the key to be new.
+    first = next((change for change in changes if not change.failure), changes[0])
     same_provider = (change for change in changes if change.provider.address == first.provider.address)
     reviews = [change.reviews[0] for change in same_provider if change.key.fingerprint == first.key.fingerprint]
     return first._replace(reviews=reviews)
@@ -73,6 +76,9 @@ def _iter_key_changes(file: FixedFile) -> Iterator[KeyChange]:
         audit = next(audits, None)
         if audit is None or pin is None:
             continue
+        failure = ""
+        if problem.code is ProblemCode.FIX_INCOMPLETE:
+            failure = problem.message
         entry = LockedProvider(address=audit.address, version=audit.version, constraints="", hashes=(), line=0)
         compared = compare_with_file(review, file.original, file.other_audits)
         for use in collect_key_uses([audit]):
@@ -80,7 +86,7 @@ def _iter_key_changes(file: FixedFile) -> Iterator[KeyChange]:
                 provider = review_provider(entry, audit, settings=review.settings, platforms=frozenset())
                 warning = build_trust_warning(review.context.policy, use)
                 other = find_remedy(problem.hint, LockVersion) or LockVersion(audit.address)
-                yield KeyChange(use.key, provider, [compared], warning, other.version)
+                yield KeyChange(use.key, provider, [compared], warning, other.version, failure)
 
 
 class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
@@ -106,11 +112,14 @@ class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
         yield KeyFooter()
 
     def on_mount(self) -> None:
-        self.query_one(VerticalScroll).border_title = Content("New signing key")
+        title = "New signing key"
+        if self._change.failure:
+            title = "Signing keys not compared"
+        self.query_one(VerticalScroll).border_title = Content(title)
         self.query_one(ProseView).show(lambda width: tuple(self._render_body(width)))
 
     def _render_body(self, width: int) -> Iterator[Content]:
-        key, provider, reviews, _, other_version = self._change
+        key, provider, reviews, _, other_version, failure = self._change
         text = (
             f"{format_release(provider)} has a new signing key. Either the publisher rotated its key, or someone else "
             "published this release."
@@ -122,6 +131,11 @@ class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
             "if the publisher confirms the fingerprint, press ⟨trust key⟩ to pin it. Or press ⟨versions⟩"
         )
         step += f" to {alternative}"
+        if failure:
+            text = f"Cannot tell whether {format_release(provider)} has a new signing key. {failure}."
+            step = expand_keys(
+                "try again later. Otherwise, if the publisher confirms the fingerprint, press ⟨trust key⟩ to pin it"
+            )
         yield from render_status(ATTENTION[Attention.WARNING], text, step, width)
         yield Content("")
         yield from render_comparison(reviews[0], provider, key, width)

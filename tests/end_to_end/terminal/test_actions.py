@@ -396,6 +396,24 @@ def test_leaked_key_is_replaced_without_leaving(repository: LiveRepository, clie
         subprocess.run(command, cwd=project.directory / "billing", env=project.lockwarden.environment, check=True)
 
 
+def test_unavailable_old_signature_is_not_shown_as_a_new_key(project: Project) -> None:
+    repository = LiveRepository.create(project, "old", "new")
+    old = project.releases["old"]
+    outage = Response(status=503, headers=(("Retry-After", "0"),))
+    repository.world = repository.world.with_responses(old.host, {old.signature_path: outage})
+    repository.require("billing", "1.1.0")
+
+    async def scenario(d: Driver) -> None:
+        await d.press("f")
+        await d.reach(KeyChangeScreen)
+        await d.until_shown("Signing keys not compared", "503")
+        assert "rotated" not in d.prose
+        await open_preview(d, "t")
+
+    repository.open(scenario)
+    assert project.read_lock("billing") == project.render("old")
+
+
 def test_denied_version_can_be_left_without_a_new_key(project: Project) -> None:
     repository = LiveRepository.create(project, "old", "new", "newest, other key")
     repository.pin("old")
