@@ -151,7 +151,7 @@ class TestPlatforms:
         project.commit()
         fail_requests(project, project.publish("old", "new"), OLD_MAC_PACKAGE)
         run(project, "upgrade", "widget", f"--platform={LINUX}", expected=0)
-        assert "skip that hook" in " ".join(assert_waits(project, "fix", "--names-follow", "--", LOCK_FILE).split())
+        assert "SKIP=lockwarden-fix" in assert_waits(project, "fix", "--names-follow", "--", LOCK_FILE)
         project.check("--names-follow", "--base=HEAD", "--", LOCK_FILE)
 
     def test_relocked_entry_that_has_the_failing_platform_need_not_wait(self, project: Project) -> None:
