@@ -26,6 +26,7 @@ from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.keys.rotation import render_comparison
 from lockwarden.tui.render.explanation import render_status
 from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.prose import format_sentence
 from lockwarden.tui.render.styles import ATTENTION
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.screens.lifecycle import GuardedScreen
@@ -60,7 +61,8 @@ def find_key_change(result: FixResult) -> KeyChange | None:
     if not changes:
         return None
     # An outage in one root must not hide that another root has shown the key to be new.
-    first = next((change for change in changes if not change.failure), changes[0])
+    changes.sort(key=lambda change: bool(change.failure))
+    first = changes[0]
     same_provider = (change for change in changes if change.provider.address == first.provider.address)
     reviews = [change.reviews[0] for change in same_provider if change.key.fingerprint == first.key.fingerprint]
     return first._replace(reviews=reviews)
@@ -132,7 +134,7 @@ class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
         )
         step += f" to {alternative}"
         if failure:
-            text = f"Cannot tell whether {format_release(provider)} has a new signing key. {failure}."
+            text = f"Cannot tell whether {format_release(provider)} has a new signing key. {format_sentence(failure)}"
             step = expand_keys(
                 "try again later. Otherwise, if the publisher confirms the fingerprint, press ⟨trust key⟩ to pin it"
             )
