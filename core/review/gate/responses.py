@@ -47,9 +47,7 @@ def check_responses(provider: ProviderReview) -> Iterator[Refusal]:
 def refuse_as_incomplete(provider: ProviderReview, failure: OpenRequest, *ways_out: str) -> Refusal:
     """Refuse because a guard lacks a response. `ways_out` are the steps that work without it."""
     message = f"version {provider.entry.version} could not be verified ({failure.text})"
-    hint = failure.hint or _WAIT_HINT
-    if ways_out:
-        hint = hint + ". Otherwise, " + join_alternatives(*ways_out)
+    hint = (failure.hint or _WAIT_HINT) + ". Otherwise, " + join_alternatives(*ways_out)
     return Refusal(message, hint, RefusalKind.INCOMPLETE)
 
 
