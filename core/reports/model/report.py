@@ -41,6 +41,8 @@ class ReportDiagnostic(Struct, frozen=True, kw_only=True):
     locations: tuple[Location, ...] = ()
     notes: tuple[str, ...] = ()
     hints: tuple[str, ...] = ()
+    snippet: tuple[str, ...] = ()
+    """Lines to paste, which the last hint introduces. Only a hook's text report has them."""
     from_loading: bool = False
     """Commands print these to stderr before the audit starts, so the text on stdout does not repeat them."""
     is_old: bool = False
