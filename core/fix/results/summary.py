@@ -83,6 +83,7 @@ def _list_entry_edits(file: FixedFile) -> Iterator[EntryEdit]:
             before=before,
             after=fix.after,
             old_audit=old_audit,
+            had_edited_version=fix.had_edited_version,
             removed=fix.removed,
             details=tuple(details),
             warnings=fix.warnings,
