@@ -1,0 +1,269 @@
+"""A team that queries only its mirror can follow each hint to a passing commit."""
+
+import re
+import shutil
+import textwrap
+from pathlib import Path
+
+import pytest
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_entry, render_header
+from end_to_end.support.commands.bundles import record, replay
+from end_to_end.support.mirrors.company import (
+    HOST,
+    IN_HOUSE,
+    NEW,
+    OLD,
+    PATCHED,
+    POLICY,
+    REZIPPED,
+    Company,
+    find_codes,
+    render_declaration,
+)
+from end_to_end.support.mirrors.mirror_settings import MIRROR, NETWORK_MIRROR, WITH_ORIGIN, configure
+from end_to_end.support.repositories.fix_project import (
+    ADDRESS,
+    MIRROR_URL,
+    Project,
+    drop_zh,
+    list_codes,
+    list_commands,
+    list_hints,
+    render_rule,
+)
+from end_to_end.support.repositories.rule_changes import Team
+from servers.https import make_world_handler
+
+from lockwarden.core.policy.read import read_policy
+from lockwarden.core.values import ProviderAddress
+from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
+from lockwarden.demo.world import Response, World
+
+TRUST = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")
+REQUIRE_LINUX = render_rule("require", f'platforms = ["{LINUX}"]')
+BOTH = ("--platform", LINUX, "--platform", DARWIN)
+
+
+def fail_requests(project: Project, world: World, statuses: dict[str, int]) -> None:
+    """Respond with a status to each request whose host and path match its pattern."""
+    respond = make_world_handler(world)
+
+    def respond_or_fail(host: str, path: str, headers) -> Response:
+        for pattern, status in statuses.items():
+            if re.search(pattern, host + path):
+                return Response(status=status, headers=(("Retry-After", "0"),))
+        return respond(host, path, headers)
+
+    project.server.serve(respond_or_fail)
+
+
+def run(project: Project, *arguments: str, expected: int) -> str:
+    return project.lockwarden.run(*arguments, folder=project.directory, expected=expected).out
+
+
+def find_hint(output: str, code: str) -> str:
+    (block,) = (block for block in output.split("\n\n") if f"[{code}]" in block.partition("\n")[0])
+    return " ".join(list_hints(block))
+
+
+@pytest.fixture
+def behind_mirror(project: Project) -> World:
+    """The entry has only `h1` hashes, as Terraform writes it behind a mirror."""
+    configure(project, NETWORK_MIRROR)
+    project.lock_file.write_text(drop_zh(project.render("old")))
+    return project.publish("old", "new", mirrored=["old", "new"])
+
+
+class TestLiveMirrorBesideABundle:
+    @pytest.mark.parametrize(("rules", "exit_code"), [(REQUIRE_LINUX, 1), ("", 0)], ids=["required", "not required"])
+    @pytest.mark.parametrize("path", ["", "a1b2c3d4e5f6a7b8c9d0e1f2a3b4c5d6/"], ids=["plain", "with a token"])
+    def test_lost_version_is_reported(self, project: Project, bundle: Path, rules, exit_code, path) -> None:
+        url, release = f"https://other.example.test/{path}", project.releases["old"]
+        copy = MirroredRelease(address=release.address, version=release.version, packages=release.packages)
+        configure(project, NETWORK_MIRROR.replace(MIRROR_URL, url))
+        project.write({POLICY: WITH_ORIGIN + rules})
+        project.publish("old", sites=[build_mirror_site(url, [copy])])
+        record(project, bundle)
+        assert list_codes(replay(project, bundle, "--source", url, expected=0).out) == []
+
+        project.publish("old", sites=[build_mirror_site(url, [])])
+        assert list_codes(replay(project, bundle, "--source", url, expected=exit_code).out) == ["install-fails"]
+        assert list_codes(replay(project, bundle, expected=0).out) == []
+
+    def test_directory_is_recognised_by_its_name(self, project: Project, bundle: Path, tmp_path: Path) -> None:
+        recorded, carried = tmp_path / "laptop/providers", tmp_path / "runner/providers"
+        for platform in (LINUX, DARWIN):
+            project.copy_package("old", recorded, platform)
+        configure(project, f'filesystem_mirror {{\n path = "{recorded}"\n}}')
+        project.write({POLICY: WITH_ORIGIN + REQUIRE_LINUX})
+        record(project, bundle)
+        shutil.copytree(recorded, carried)
+        assert list_codes(replay(project, bundle, "--source", str(carried), expected=0).out) == []
+
+        shutil.rmtree(carried / ADDRESS)
+        assert list_codes(replay(project, bundle, "--source", str(carried), expected=1).out) == ["install-fails"]
+
+    def test_other_mirror_need_not_have_the_release(self, project, behind_mirror, bundle, tmp_path: Path) -> None:
+        project.write({POLICY: WITH_ORIGIN + REQUIRE_LINUX})
+        record(project, bundle)
+        (tmp_path / "in-house").mkdir()
+        assert list_codes(replay(project, bundle, "--source", str(tmp_path / "in-house"), expected=0).out) == []
+
+    def test_outage_of_the_mirror_is_no_error(self, project: Project, behind_mirror: World, bundle: Path) -> None:
+        project.write({POLICY: WITH_ORIGIN + REQUIRE_LINUX})
+        record(project, bundle)
+        fail_requests(project, behind_mirror, {"mirror": 403})
+        assert "error[" not in replay(project, bundle, MIRROR, expected=3).out
+
+    def test_hinted_commands_pass_and_catch_a_swap(self, project: Project, behind_mirror: World, bundle: Path) -> None:
+        project.write({POLICY: WITH_ORIGIN})
+        fail_requests(project, behind_mirror, {"^registry": 403})
+        commands = list_commands(run(project, "check", expected=3), "bundle|check")
+        values = {"KEY": bundle.with_name("id"), "SIGNERS": bundle.with_name("signers"), "MIRROR": MIRROR_URL}
+        create, check = ([values.get(word, word) for word in words] for words in commands if "evidence.tar" in words)
+
+        project.publish("old", mirrored=["old"])
+        run(project, *create, expected=0)
+        for served, exit_code in (("old", 0), ("linux replaced", 1)):
+            fail_requests(project, project.publish("old", mirrored=[served]), {"^registry": 403})
+            run(project, *check, "--no-cache", expected=exit_code)
+
+
+class TestHookAfterLockingFromTheOrigin:
+    def start(self, company: Company, *names: str) -> Team:
+        """Stage an upgrade with every `zh`. The mirror has only the Linux packages."""
+        company.start(*names)
+        for name in names:
+            for version in (OLD, NEW):
+                company.mirrored[name, version] = {LINUX: company.public[name, version].packages[LINUX]}
+        company.serve()
+        for root in ("dev", "prod"):
+            (company.project.directory / root / LOCK_FILE).unlink()
+        company.git("commit", "--all", "--message=Unlock")
+        company.run_text("fix", "dev", "--with-origin", "--platform", LINUX, "--client=terraform")
+        company.git("add", "--all")
+        return Team(company.project)
+
+    @pytest.mark.parametrize("names", [(PATCHED,), (PATCHED, REZIPPED)], ids=["one", "two"])
+    def test_printed_block_lets_the_commit_pass(self, company: Company, names: tuple[str, ...]) -> None:
+        team = self.start(company, *names)
+        output = team.run_hook(expected=3).out
+        (block,) = map(textwrap.dedent, re.findall(r"^ +sources \{\n.*?^ +\}\n", output, re.MULTILINE | re.DOTALL))
+        policy = read_policy(block.encode(), path=POLICY, folder=company.project.directory)
+        assert all(policy.adds_origin(ProviderAddress.parse(f"{HOST}/{name}")) for name in names)
+        assert not policy.adds_origin(ProviderAddress.parse(f"{HOST}/{IN_HOUSE}"))
+        assert "--with-origin" not in find_hint(output, "unchecked")
+
+        company.project.write({POLICY: block})
+        company.git("add", POLICY)
+        company.git("commit", "--message=Query the origin", "--", POLICY)
+        assert list_codes(team.run_hook().out) == []
+
+    def test_check_by_hand_keeps_the_option(self, company: Company) -> None:
+        self.start(company, PATCHED)
+        assert "--with-origin" in find_hint(company.run_text("check", "dev", expected=3).out, "unchecked")
+
+    def test_outage_of_the_mirror_is_no_reason_to_edit_the_policy(self, project: Project, behind_mirror) -> None:
+        project.commit()
+        project.lock_file.write_text(drop_zh(project.render("new")))
+        Team(project).git("add", "--all")
+        fail_requests(project, behind_mirror, {f"{DARWIN}.zip": 503})
+        assert "with_origin" not in Team(project).run_hook(expected=3).out
+
+
+class TestRequiredZh:
+    def lock_both_schemes(self, project: Project) -> None:
+        release = project.releases["old"]
+        hashes = [hash_ for platform in (LINUX, DARWIN) for hash_ in release.packages[platform].hashes]
+        project.lock_file.write_text(render_header() + render_entry(release, hashes))
+
+    @pytest.mark.parametrize(("options", "schemes"), [((), {"h1"}), (("--with-origin",), {"h1", "zh"})])
+    def test_starter_policy_allows_the_next_upgrade(self, project: Project, behind_mirror, options, schemes) -> None:
+        self.lock_both_schemes(project)
+        run(project, "init", "--write", *options, expected=0)
+        policy = read_policy((project.directory / POLICY).read_bytes(), path=POLICY, folder=project.directory)
+        assert {scheme for rule in policy.requirements for scheme in rule.schemes} == schemes
+        run(project, "upgrade", "--all", expected=0)
+
+    @pytest.mark.parametrize("platforms", ["", f'platforms = ["{LINUX}"]'])
+    def test_refusal_names_the_origin(self, project: Project, behind_mirror: World, platforms: str) -> None:
+        self.lock_both_schemes(project)
+        project.write({POLICY: render_rule("require", 'schemes = ["h1", "zh"]', platforms)})
+        hint = find_hint(run(project, "upgrade", "--all", expected=1), "fix-refused")
+        assert "--with-origin" in hint
+        assert not list_commands(hint)
+        run(project, "upgrade", "--all", "--with-origin", expected=0)
+
+
+def test_missing_version_is_added_to_the_mirror_first(project: Project, behind_mirror: World) -> None:
+    project.publish("old", "new", mirrored=["old"])
+    hint = find_hint(run(project, "upgrade", "widget=1.1.0", expected=1), "fix-refused")
+    assert hint.index("mirror") < hint.index("--source direct")
+
+    project.publish("old", "new", mirrored=["old", "new"])
+    run(project, "upgrade", "widget=1.1.0", expected=0)
+    assert project.lock_file.read_text() == drop_zh(project.render("new"))
+
+
+class TestUnavailableOldPackage:
+    OLD_PACKAGES = r"^mirror.*1\.0\.0.*\.zip"
+
+    @pytest.mark.parametrize(("policy", "exit_code"), [(TRUST, 0), ("", 3)], ids=["trusted", "not trusted"])
+    def test_only_an_untrusted_mirror_is_awaited(self, project: Project, behind_mirror, policy, exit_code) -> None:
+        project.write({POLICY: policy})
+        world = project.publish("old", "new", mirrored=["old", "new"], mirror_lists_hashes=False)
+        fail_requests(project, world, {self.OLD_PACKAGES: 502})
+        run(project, "upgrade", "--all", *BOTH, expected=exit_code)
+        assert ('"1.1.0"' in project.lock_file.read_text()) is (exit_code == 0)
+
+    def test_untrusted_mirror_beside_a_trusted_one_is_awaited(self, project, behind_mirror, tmp_path: Path) -> None:
+        directory = tmp_path / "trusted"
+        for platform in (LINUX, DARWIN):
+            project.copy_package("new", directory, platform)
+        project.write({POLICY: render_rule(f'mirror "{directory}"', "trusted = true")})
+        fail_requests(project, behind_mirror, {self.OLD_PACKAGES: 502})
+        run(project, "upgrade", "--all", *BOTH, MIRROR, f"--source={directory}", expected=3)
+
+    @pytest.mark.parametrize("is_approved", [True, False])
+    def test_in_house_provider_needs_only_an_approval(self, company: Company, is_approved: bool) -> None:
+        company.start(IN_HOUSE)
+        company.project.write({POLICY: render_declaration()})
+        company.publish(NEW)
+        if is_approved:
+            company.approve(NEW)
+        fail_requests(company.project, company.world, {self.OLD_PACKAGES: 502})
+        result = company.run("upgrade", "--all", "dev", *BOTH, expected=int(not is_approved))
+        assert ("fix-refused" in find_codes(result)) is not is_approved
+        assert (f'"{NEW}"' in company.project.read_lock("dev")) is is_approved
+
+    @pytest.mark.parametrize("has_zh", [False, True])
+    def test_refusal_says_if_the_origin_adds_zh_hashes(self, project: Project, behind_mirror, has_zh: bool) -> None:
+        if has_zh:
+            project.lock_file.write_text(project.render("old"))
+        fail_requests(project, behind_mirror, {self.OLD_PACKAGES: 502})
+        hint = find_hint(run(project, "upgrade", "--all", expected=3), "fix-incomplete")
+        assert "--with-origin" in hint
+        assert ("`zh`" in hint) is not has_zh
+
+    def test_release_that_its_publisher_has_deleted(self, project: Project, behind_mirror: World) -> None:
+        """A pull-through mirror responds with HTTP 500 if its upstream has no such file."""
+        project.lock_file.write_text(drop_zh(project.render("old", platforms=[LINUX])))
+        world = project.publish("old", "new", mirrored=["old", "new"], mirror_lists_hashes=False)
+        fail_requests(project, world, {self.OLD_PACKAGES: 500, r"1\.0\.0.*(zip|SUMS)": 404})
+        first = find_hint(run(project, "upgrade", "widget=1.1.0", expected=3), "fix-incomplete")
+        assert re.findall(r"`(--[\w-]+)`", first) == ["--with-origin", "--platform"]
+        assert not list_commands(run(project, "upgrade", "widget=1.1.0", "--with-origin", expected=3), "upgrade")
+        run(project, "upgrade", "widget=1.1.0", "--with-origin", *BOTH, expected=0)
+
+
+@pytest.mark.parametrize("was_edited", [True, False], ids=["edited version", "replaced release"])
+def test_only_a_replaced_release_is_called_replaced(project: Project, was_edited: bool) -> None:
+    if was_edited:
+        project.publish("old", "new", "newest")
+        project.lock_file.write_text(project.render("old").replace('"1.0.0"', '"1.1.0"'))
+    else:
+        project.publish("old", "new, rebuilt", "newest")
+        project.lock_file.write_text(project.render("new"))
+    project.require(">= 1.0.0")
+    (row,) = (line for line in run(project, "upgrade", "widget=2.0.0", expected=0).splitlines() if "→" in line)
+    assert ("may have been replaced" in row) is not was_edited
