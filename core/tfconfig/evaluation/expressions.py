@@ -328,6 +328,9 @@ def _compare(left: Evaluated, right: Evaluated) -> bool | None:
     is_same_type = isinstance(left, str | Rendered) == isinstance(right, str | Rendered)
     if None in texts or not is_same_type:
         return None
+    # The absolute path of a stack's copy is a string, but has a placeholder for each computed part.
+    if any(UNKNOWN_TEXT in text for text in filter(None, texts)):
+        return None
     return texts[0] == texts[1]
 
 

@@ -1,5 +1,9 @@
 """Units of a Terragrunt stack that have `enabled` or `expansion`."""
 
+import json
+import shutil
+import subprocess
+
 import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
@@ -179,3 +183,95 @@ def test_hint_ends_the_warning_for_an_expanded_unit_with_locked_copies(project: 
         git(project.directory, "mv", copy, "units/app")
     project.commit()
     assert list_codes(project.check("-r").out) == []
+
+
+def test_disabled_copy_does_not_block_fix_or_hold_an_upgrade_back(project: Project) -> None:
+    project.publish("old")
+    project.write(CATALOG | {STACK: render_old_copy("false")})
+    project.commit()
+    project.run("fix", "-r", "--client=terraform")
+    assert 'version     = "1.0.0"' in project.read_lock("units/app")
+
+    project.commit()
+    project.publish("old", "newest")
+    project.run("upgrade", "--all", "-r")
+    assert 'version     = "2.0.0"' in project.read_lock("units/app")
+
+
+def test_commit_that_disables_a_copy_reports_the_provider_that_only_it_needed(project: Project) -> None:
+    project.publish("old", "old gadget")
+    gadget = require_widget().replace("widget", "gadget")
+    other_stack = "dev/terragrunt.stack.hcl"
+    project.write(CATALOG | {STACK: render_unit("app", "new"), "modules/old/main.tf": gadget})
+    project.write({other_stack: render_unit("app", "old")})
+    project.commit()
+    project.run("fix", "-r", "--client=terraform")
+    project.commit()
+
+    project.write({other_stack: render_unit("app", "old", "enabled = false")})
+    assert list_codes(project.check(*CHANGE).out) == ["provider-not-required"]
+    project.run("fix", "-r")
+    assert "acme/gadget" in project.read_lock("units/app")
+
+
+VISIBLE = "no_dot_terragrunt_stack = true\n"
+BY_ENVIRONMENT = CATALOG | {
+    STACK: render_unit("app", "", VISIBLE + 'expansion {\nfor_each = toset(["dev"])\n}', "${each.key}/app"),
+    "units/app/terragrunt.hcl": (
+        'locals {\nenv = read_terragrunt_config(find_in_parent_folders("env.hcl")).locals\n}\n'
+        'generate "versions" {\npath = "versions.tf"\nif_exists = "overwrite"\n'
+        f"contents = <<EOF\n{require_widget('${local.env.constraint}')}EOF\n}}\n"
+    ),
+    "units/app/main.tf": "",
+    "live/env.hcl": 'locals {\nconstraint = ">= 1.0"\n}\n',
+}
+CEILING = 'locals {\nconstraint = "~> 1.0"\n}\n'
+
+
+def test_upgrade_does_not_pass_the_ceiling_of_an_expanded_units_environment(project: Project) -> None:
+    project.publish("old", "newest")
+    locked = project.render("old", constraints=">= 1.0.0")
+    project.write(BY_ENVIRONMENT | {f"units/app/{LOCK_FILE}": locked})
+    project.commit()
+    project.write({"live/dev/env.hcl": CEILING})
+    assert list_codes(project.check(*CHANGE).out) == ["module-change-unchecked"]
+
+    project.commit()
+    assert list_codes(project.run("upgrade", "--all", "-r", expected=3).out) == ["fix-incomplete"]
+    assert project.read_lock("units/app") == locked
+
+
+@pytest.mark.needs("terragrunt")
+@pytest.mark.parametrize(
+    ("setting", "path", "directory"),
+    [
+        (VISIBLE, "KEY/app", "dev"),
+        (VISIBLE, "KEY/eu/app", "dev/eu"),
+        (VISIBLE, "KEY/eu/app", "dev/us"),
+        (VISIBLE, "env-KEY/app", "dev"),
+        (VISIBLE, "KEY", "dev"),
+        ("", "KEY/app", "dev"),
+    ],
+)
+def test_upgrade_stops_where_terragrunt_finds_the_environments_file(
+    project: Project, setting: str, path: str, directory: str
+) -> None:
+    project.publish("old", "newest")
+    expansion = setting + 'expansion {\nfor_each = toset(["dev"])\n}'
+    project.write(BY_ENVIRONMENT | {STACK: render_unit("app", "", expansion, path.replace("KEY", "${each.key}"))})
+    project.write({f"live/{directory}/env.hcl": CEILING, f"units/app/{LOCK_FILE}": project.render("old")})
+    project.commit()
+
+    # The pinned Terragrunt ignores `expansion`, so it gets the element as a plain block.
+    copy = path.replace("KEY", "dev")
+    project.write({STACK: render_unit("app", "", setting, copy)})
+    terragrunt, environment = shutil.which("terragrunt"), project.lockwarden.environment
+    subprocess.run([terragrunt, "stack", "generate"], cwd=project.directory / "live", env=environment, check=True)
+    generated = project.directory / ("live" if setting else GENERATED) / copy
+    rendered = subprocess.check_output([terragrunt, "render", "--json"], cwd=generated, env=environment)
+    has_ceiling = json.loads(rendered)["locals"]["env"]["constraint"] == "~> 1.0"
+    git(project.directory, "checkout", ".")
+    git(project.directory, "clean", "-fd")
+
+    project.run("upgrade", "--all", "-r", expected=3 if has_ceiling else 0)
+    assert ('"2.0.0"' in project.read_lock("units/app")) is not has_ceiling
