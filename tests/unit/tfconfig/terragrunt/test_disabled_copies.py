@@ -103,3 +103,6 @@ def test_disabled_copy_adds_its_stack_as_an_input_but_no_unknown_path(tmp_path: 
 def test_disabled_copy_does_not_choose_the_client(tmp_path: Path) -> None:
     binary = 'terraform_binary = values.module == "new" ? "tofu" : "terraform"\n'
     assert inspect(tmp_path, FILES | {UNIT: FILES[UNIT] + binary}, "catalog/unit").client is Client.OPENTOFU
+
+    both_run = {OTHER_STACK: place_module("old", "true")}
+    assert inspect(tmp_path, both_run, "catalog/unit").client is None

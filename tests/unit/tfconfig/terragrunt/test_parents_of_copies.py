@@ -108,3 +108,10 @@ def test_unknown_file_changes_with_the_elements(tmp_path: Path) -> None:
         return [part.origin for part in inspect(tmp_path, files, "catalog/unit").unread_parts]
 
     assert list_origins("dev") == list_origins("dev") != list_origins("prod")
+
+
+def test_search_ends_at_the_top_of_the_repository(tmp_path: Path) -> None:
+    files = FILES | {STACK: place_at("${each.key}/app"), UNIT: render_unit('find_in_parent_folders("absent.hcl")')}
+    opened = inspect(tmp_path, files, "catalog/unit").inputs.opened
+    assert str(tmp_path / "absent.hcl") in opened
+    assert str(tmp_path.parent / "absent.hcl") not in opened
