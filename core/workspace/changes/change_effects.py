@@ -19,6 +19,7 @@ from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.trees import find_tree_file
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.tfconfig.evaluation.expressions import UNKNOWN_TEXT
 from lockwarden.core.tfconfig.parsing.names import TESTS, may_define_root
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.errors import GitError
@@ -119,8 +120,10 @@ class ChangeEffects:
 
         # 4. The change deletes an input. That file is no longer opened, so only the base shows that it was one.
         #    Reading the base is slow, and is needed only if something changed in a directory that was listed.
+        #    A directory that fitted a stack's computed `path` may be gone too, so nothing shows where to look.
+        has_computed_path = any(UNKNOWN_TEXT in path for path in inputs.opened)
         real_listed = {os.path.realpath(path) for path in inputs.listed if os.path.lexists(path)}
-        if self._changed_directories.isdisjoint(inputs.listed | real_listed):
+        if not has_computed_path and self._changed_directories.isdisjoint(inputs.listed | real_listed):
             return False
         for before in self._read_committed(directory):
             old_paths = (self._find_on_disk(Path(path)) for path in before.inputs.opened)

@@ -275,3 +275,12 @@ def test_upgrade_stops_where_terragrunt_finds_the_environments_file(
 
     project.run("upgrade", "--all", "-r", expected=3 if has_ceiling else 0)
     assert ('"2.0.0"' in project.read_lock("units/app")) is not has_ceiling
+
+
+def test_deleting_an_environments_directory_affects_the_expanded_unit(project: Project) -> None:
+    project.publish("newest")
+    project.write(BY_ENVIRONMENT | {"live/env.hcl": CEILING, "live/dev/env.hcl": CEILING.replace("1.0", "2.0")})
+    project.write({f"units/app/{LOCK_FILE}": project.render("newest", constraints="~> 2.0")})
+    project.commit()
+    git(project.directory, "rm", "-r", "live/dev")
+    assert list_codes(project.check(*CHANGE, expected=1).out) == ["version-not-allowed"]
