@@ -309,7 +309,7 @@ def test_no_repository_changes_the_findings_of_another(project: Project, clones:
 
 
 def test_other_differences_are_those_in_the_manual(project: Project, clones: Clones) -> None:
-    """Each repository is a row of "Differences from `check`" in organisations.md."""
+    """Each repository is a row of "Differences from `check`" in organisation-rules.md."""
     root = {"main.tf": BACKEND + require_widget(), LOCK_FILE: project.render("old")}
     unlocked = {"new/main.tf": BACKEND + require_widget()}
     ignore = render_rule("ignore", 'codes = ["lock-file-missing"]', 'reason = "on purpose"')
