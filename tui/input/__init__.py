@@ -15,7 +15,8 @@ The app applies these rules to every dialog. Each ends with what a new screen ne
    A filter uses `FilterLine`. A key's action opens its form directly, because a worker would open it after the first
    letters.
 5. `InputFilter` in `tui/terminal/driver.py`: An escape is a key if the next byte comes after 50 ms, and is not `[`, `]`
-   or `O`. A screen needs nothing for this.
+   or `O`. For those three it waits about 150 ms. An Alt key that a slow link splits by over 50 ms is read as two keys.
+   A screen needs nothing for this.
 
 A dialog that has waited opens just as the user turns to the next action. A preview would then take a `y` that was meant
 for copying, and no delay can tell the two apart.

@@ -96,6 +96,7 @@ class AnswerGuard:
         # In a pager, a word follows `/`, however long the text has been on screen.
         is_search = key.key == "slash" and key.key not in screen.active_bindings
         # The dialog opened as the user reached for a text field. The user cannot know that the field did not open.
+        # After the reaction time, only `/` starts a word. After `X`, a word's `y` then confirms the dialog.
         is_too_quick_to_react = not self._was_visible(screen, key.time - reaction_seconds)
         is_for_field = is_too_quick_to_react and _is_meant_to_open_field(screen, key.key)
         if is_search or is_for_field:

@@ -33,6 +33,7 @@ async def select_recorded_platforms(
     searched = release.h1_hashes
     if release.approved.platforms:
         # This mirror may patch unused platforms too, and an unapproved hash without a package fails by itself.
+        # So only a hash whose approval names no platform widens the comparison.
         searched = release.approved.unplaced
     unplaced = searched.difference(*(package.hashes for package in packages))
     if not all(find_matching_platforms(audit, frozenset({h1})) for h1 in unplaced):
