@@ -6,7 +6,16 @@ import textwrap
 from pathlib import Path
 
 import pytest
-from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_entry, render_header
+from builders.versioned_releases import (
+    DARWIN,
+    LINUX,
+    LOCK_FILE,
+    list_hashes,
+    make_key,
+    make_release,
+    render_entry,
+    render_header,
+)
 from end_to_end.support.commands.bundles import record, replay
 from end_to_end.support.mirrors.company import (
     HOST,
@@ -153,11 +162,33 @@ class TestHookAfterLockingFromTheOrigin:
         assert all(policy.adds_origin(ProviderAddress.parse(f"{HOST}/{name}")) for name in names)
         assert not policy.adds_origin(ProviderAddress.parse(f"{HOST}/{IN_HOUSE}"))
         assert "--with-origin" not in find_hint(output, "unchecked")
+        assert POLICY in find_hint(output, "unchecked")
 
         company.project.write({POLICY: block})
         company.git("add", POLICY)
         company.git("commit", "--message=Query the origin", "--", POLICY)
         assert list_codes(team.run_hook().out) == []
+
+    def test_one_block_has_every_registry_but_no_made_up_host(self, project: Project, key_maker) -> None:
+        hosts = ("registry.terraform.io", "registry.opentofu.org", "terraform.corp.example")
+        key = make_key(key_maker, "publisher")
+        releases = [make_release(key_maker, key, f"{host}/acme/tool", "1.0.0") for host in hosts]
+        copies = [MirroredRelease(address=item.address, version="1.0.0", packages=item.packages) for item in releases]
+        project.server.serve(make_world_handler(World.from_sites([build_mirror_site(MIRROR_URL, copies)])))
+        configure(project, NETWORK_MIRROR)
+        project.commit()
+        for host, release in zip(hosts, releases, strict=True):
+            entry = render_entry(release, list_hashes(release, [LINUX]))
+            project.write({f"{host}/{LOCK_FILE}": render_header() + entry})
+        Team(project).git("add", "--all")
+
+        output = Team(project).run_hook(expected=3).out
+
+        assert re.findall(r'^ +"(.*)/acme/tool",$', output, re.MULTILINE) == sorted(hosts[:2])
+        assert output.count("sources {") == 1
+        # Only the made-up host keeps its own hint.
+        unchecked = "".join(block for block in output.split("\n\n") if block.startswith("warning[unchecked]"))
+        assert ["in_house" in hint for hint in list_hints(unchecked) if "--with-origin" in hint] == [True]
 
     def test_check_by_hand_keeps_the_option(self, company: Company) -> None:
         self.start(company, PATCHED)
@@ -199,6 +230,7 @@ def test_missing_version_is_added_to_the_mirror_first(project: Project, behind_m
     project.publish("old", "new", mirrored=["old"])
     hint = find_hint(run(project, "upgrade", "widget=1.1.0", expected=1), "fix-refused")
     assert hint.index("mirror") < hint.index("--source direct")
+    assert "`zh`" not in hint
 
     project.publish("old", "new", mirrored=["old", "new"])
     run(project, "upgrade", "widget=1.1.0", expected=0)
