@@ -53,7 +53,7 @@ class ListedKey(Struct, frozen=True, kw_only=True):
 
     @property
     def is_distrusted(self) -> bool:
-        return any(is_distrusted(scope.policy, scope.use) for scope in self.scopes)
+        return any(scope.has_denial or is_distrusted(scope.policy, scope.use) for scope in self.scopes)
 
 
 KeyItem = ListedKey | UnknownIssuer | OtherSigning | KeylessRelease | UnusedPin

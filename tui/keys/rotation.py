@@ -9,7 +9,7 @@ from textual.content import Content
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses, list_signer_fingerprints
-from lockwarden.core.review.signers.trusted_keys import KeyKind, get_key_standing
+from lockwarden.core.review.signers.trusted_keys import KeyKind, KeyStanding, get_key_standing, get_locked_standing
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.keys.render import format_date
@@ -88,9 +88,7 @@ def _describe(column: _Column, review: Review, provider: ProviderReview) -> list
         owner = key.user_ids[0] if key.user_ids else "none"
         created = format_date(key.created)
         expires = format_date(key.expires) if key.expires else "never"
-    standing = get_key_standing(
-        review.context.policy, provider.address, column.fingerprint, review.context.proposed_policy
-    )
+    standing = _get_standing(column.fingerprint, review, provider)
     indicator = KEY_KINDS[standing.kind]
     digits = format_fingerprint(column.fingerprint)
     return [
@@ -101,6 +99,14 @@ def _describe(column: _Column, review: Review, provider: ProviderReview) -> list
         render_plain(created),
         render_plain(expires),
     ]
+
+
+def _get_standing(fingerprint: str, review: Review, provider: ProviderReview) -> KeyStanding:
+    policy, proposed = review.context.policy, review.context.proposed_policy
+    for use in collect_key_uses(filter(None, [provider.audit])):
+        if use.key.fingerprint == fingerprint:
+            return get_locked_standing(policy, provider.address, provider.entry.version, use, proposed)
+    return get_key_standing(policy, provider.address, fingerprint, proposed)
 
 
 def _render_table(columns: Sequence[Sequence[Content]], column_width: int) -> Iterator[Content]:

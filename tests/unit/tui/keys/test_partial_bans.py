@@ -1,0 +1,54 @@
+"""Like `keys`, the Key tab shows a ban that covers only the signing subkey or the locked version."""
+
+import pytest
+from fakes.repositories import NEW_KEY, OLD, OTHERS, ROTATED, Root, audit_roots, entry
+from msgspec.structs import replace
+
+from lockwarden.core.review.signers.trusted_keys import KeyKind, list_key_standings
+from lockwarden.tui.keys.items import collect_key_items
+from lockwarden.tui.keys.render import render_key_detail, render_key_row
+from lockwarden.tui.keys.rotation import render_rotation
+
+SUBKEY = "C3" * 20
+
+
+def review_with_ban(fingerprint: str, versions: str):
+    scope = ""
+    if versions:
+        scope = f'providers = ["acme/widget"]\nversions = "{versions}"\n'
+    policy = f'deny {{\nsigning_key = "{fingerprint}"\n{scope}reason = "leaked"\n}}\n'
+    root = Root(entry(OTHERS[0]) + entry(ROTATED), entry(OLD), policy=policy.encode())
+    return audit_roots({"a": root}).session.review
+
+
+@pytest.mark.parametrize(
+    ("fingerprint", "versions", "is_denied"),
+    [
+        (NEW_KEY.fingerprint, "", True),
+        (NEW_KEY.fingerprint, ">= 2.0.0", True),
+        (NEW_KEY.fingerprint, "< 2.0.0", False),
+        (SUBKEY, "", True),
+        (SUBKEY, ">= 2.0.0", True),
+        (SUBKEY, "< 2.0.0", False),
+        ("D4" * 20, "", False),
+    ],
+)
+def test_row_and_details_agree_with_the_keys_command(fingerprint: str, versions: str, is_denied: bool) -> None:
+    review = review_with_ban(fingerprint, versions)
+    item = collect_key_items([review])[NEW_KEY.fingerprint]
+    use = replace(item.use, signings=tuple(replace(own, signing_fingerprint=SUBKEY) for own in item.use.signings))
+    scopes = [scope._replace(use=use) for scope in item.scopes]
+
+    (standing,) = list_key_standings([review], use)
+    assert (standing.kind is KeyKind.DENIED) is is_denied
+    assert render_key_row(use, scopes, 100).plain.endswith("denied") is is_denied
+    assert (f"acme/widget: {standing.text}" in render_key_detail(use, [], scopes, 200).plain) is is_denied
+
+
+@pytest.mark.parametrize(("versions", "is_denied"), [(">= 2.0.0", True), ("< 2.0.0", False)])
+def test_rotation_and_order_show_a_ban_of_the_locked_version(versions: str, is_denied: bool) -> None:
+    review = review_with_ban(NEW_KEY.fingerprint, versions)
+    table = render_rotation(review, review.get_provider(ROTATED.address), NEW_KEY, 76)
+    (policy,) = (line.plain for line in table if line.plain.startswith("Policy"))
+    assert policy.endswith("denied") is is_denied
+    assert collect_key_items([review])[NEW_KEY.fingerprint].is_distrusted is is_denied
