@@ -64,6 +64,11 @@ WORDINGS: Final = {
     ),
     GroupKind.REJECTED: Wording(_ERROR, "is rejected", "are rejected"),
     GroupKind.UNCHECKED: Wording(_UNKNOWN, "could not be downloaded or checked", "could not be downloaded or checked"),
+    GroupKind.WAITING: Wording(
+        _WARNING,
+        "is identical, and can be locked once the build is approved",
+        "are identical, and can be locked once the build is approved",
+    ),
     GroupKind.APPROVED: Wording(_GOOD, "approved", "approved"),
     GroupKind.IDENTICAL: Wording(_GOOD, "identical", "identical"),
     GroupKind.MISSING: Wording(Indicator(DASH, ColorRole.MUTED), "not mirrored", "not mirrored"),

@@ -34,6 +34,7 @@ class GroupKind(IntEnum):
     RENEWAL = auto()
     REJECTED = auto()
     UNCHECKED = auto()
+    WAITING = auto()
     APPROVED = auto()
     IDENTICAL = auto()
     MISSING = auto()
@@ -44,6 +45,7 @@ _KINDS_BY_STATUS: Final = {
     MirrorStatus.REPACKAGED: GroupKind.REPACKAGED,
     MirrorStatus.REJECTED: GroupKind.REJECTED,
     MirrorStatus.UNCHECKED: GroupKind.UNCHECKED,
+    MirrorStatus.WAITING: GroupKind.WAITING,
     MirrorStatus.IDENTICAL: GroupKind.IDENTICAL,
     MirrorStatus.MISSING: GroupKind.MISSING,
 }
