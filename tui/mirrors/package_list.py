@@ -9,17 +9,24 @@ from textual.content import Content
 from lockwarden.tui.widgets.picker import VimList
 
 _CHECK_BOX_WIDTH: Final = len("[x]")
+_BORDER_LINES: Final = 2
+_MIN_HEIGHT: Final = 4
 
 
 class PackageList(VimList):
     def show(self, rows: Sequence[Content]) -> None:
         if len(rows) != self.option_count:
+            self._limit_height(len(rows) + _BORDER_LINES)
             self.set_options(rows).highlighted = 0
             return
         for index, row in enumerate(rows):
             shown = self.get_option_at_index(index).prompt
             if not (isinstance(shown, Content) and shown.is_same(row)):
                 self.replace_option_prompt_at_index(index, row)
+
+    def _limit_height(self, height: int) -> None:
+        """A short list takes no spare lines, so that the details follow its last row."""
+        self.styles.min_height, self.styles.max_height = min(height, _MIN_HEIGHT), height
 
     def on_resize(self) -> None:
         """A selection can add a line below the list, which must not hide the cursor's row."""
