@@ -18,6 +18,7 @@ from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.mirrors.subject import MirrorSubject, add_mismatches_of_roots, has_same_problem
 from lockwarden.tui.state.ports import MirrorAccess
 
+_ABSENCE_HINT: Final = "unless another mirror has your build, go back to the review and do not keep the hash"
 _GO_ON_HINT: Final = "enter another mirror, or press enter to review the whole mirror instead"
 _RETRY_HINT: Final = "press enter to search again"
 
@@ -53,10 +54,10 @@ class FoundBuild(NamedTuple):
 
 
 class SearchFailedError(LockwardenError):
-    """The search has no package to approve. The hint of its cause comes before the next step."""
+    """The search has no package to approve. `hint` is about the cause, and `next_step` about this screen."""
 
-    def __init__(self, message: str, *, next_step: str, cause_hint: str = "") -> None:
-        super().__init__(message, hint=cause_hint)
+    def __init__(self, message: str, *, next_step: str, hint: str) -> None:
+        super().__init__(message, hint=hint)
         self.next_step = next_step
 
 
@@ -97,7 +98,7 @@ class BuildSearch:
         gap = next(filter(None, map(_find_gap, results)), None)
         if gap is None:
             self._finished = mirror.location
-            raise SearchFailedError(_describe_absence(build, results), next_step=_GO_ON_HINT)
+            raise SearchFailedError(_describe_absence(build, results), next_step=_GO_ON_HINT, hint=_ABSENCE_HINT)
 
         # A failure may be temporary. One that repeats must not keep the user from reviewing the mirror.
         next_step = _RETRY_HINT
@@ -105,7 +106,7 @@ class BuildSearch:
             self._finished, next_step = mirror.location, _GO_ON_HINT
         self._incomplete.add(mirror.location)
         message = f"the search of {build.release} for {build.noun} is incomplete: {gap.reason}"
-        raise SearchFailedError(message, next_step=next_step, cause_hint=gap.hint)
+        raise SearchFailedError(message, next_step=next_step, hint=gap.hint)
 
 
 def _identify_build(
