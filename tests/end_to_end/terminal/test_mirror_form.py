@@ -179,7 +179,7 @@ def test_hint_for_an_h1_without_a_package_leads_to_the_approval_of_an_own_build(
         assert d.detail.index("to remove it") < d.detail.index("to compare a mirror")
         await follow(d, "compare a mirror")
         await enter_url(d, mirror)
-        await approve(d, "space")
+        await approve(d)
         assert d.review.exit_code == 0
 
     open_review(mirror, scenario)
