@@ -16,8 +16,10 @@ from fakes.releases import mirror, origin
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.read import read_approvals
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, compare_mirror
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
+from lockwarden.core.values import Platform
 
 OWN, PLANTED = WIDGET.h1(LINUX, build="rebuilt"), WIDGET.h1(LINUX, build="planted")
 PARTLY_SEARCHED, SEARCHED = [LINUX], [LINUX, MAC]
@@ -63,3 +65,26 @@ def test_copy_with_a_locked_checksum_does_not_wait() -> None:
 
 def test_gate_judges_the_copies_of_an_upgrade() -> None:
     assert compare_copy(OWN, is_gated=True).status is MirrorStatus.IDENTICAL
+
+
+def test_copy_waits_only_for_the_build_that_has_no_approval_yet() -> None:
+    extra = "linux_riscv64"
+    results = (REBUILT, mirror(WIDGET, MAC), mirror(WIDGET, extra, build="own"))
+    on_mirror = replace(
+        REBUILT,
+        packages=tuple(package for result in results for package in result.packages),
+        observations=tuple(observation for result in results for observation in result.observations),
+    )
+    at_origin = origin(WIDGET, downloaded=[LINUX])
+    unpublished = PackageFacts(platform=Platform.parse(extra), outcome=Outcome.NOT_THERE)
+    at_origin = replace(at_origin, packages=(*at_origin.packages, unpublished))
+    context = build_context(approvals=read_approvals(record_rebuilt_package(), path="approvals"), today=NOW.date())
+    unapproved = WIDGET.h1(extra, build="own")
+
+    packages = compare_mirror(build_review(at_origin, on_mirror, hashes=(OWN, unapproved), context=context))
+    assert [package.awaited for package in packages if package.status is MirrorStatus.WAITING] == [{unapproved}]
+
+
+def test_release_without_an_audit_has_no_packages() -> None:
+    review = build_review(origin(WIDGET), REBUILT)
+    assert compare_mirror(replace(review, providers=(replace(review.providers[0], audit=None),))) == ()
