@@ -45,7 +45,7 @@ class UnknownBuild(NamedTuple):
 
 
 class FoundBuild(NamedTuple):
-    """What the problem would have been with this mirror among the sources."""
+    """The subject and the roots that the problem would have if this mirror were a source."""
 
     subject: MirrorSubject
     roots: frozenset[str]
