@@ -20,6 +20,20 @@ def render_link(value: str) -> Content:
     return content.stylize(Style(link=value)) if web_link(value) and content.plain == value else content
 
 
+def shorten_link(content: Content, width: int) -> Content:
+    """Shorten a hyperlink's text between its host and its last segment, if those fit. The target stays whole."""
+    is_link = any(isinstance(span.style, Style) and span.style.link == content.plain for span in content.spans)
+    if not is_link or len(content) <= width:
+        return content
+    url = content.plain
+    end = "…" + url[url.rindex("/") :]
+    start = url[: max(0, width - len(end))]
+    has_whole_host = "/" in start.partition("://")[2]
+    if not has_whole_host:
+        return content
+    return Content(start + end).stylize(Style(link=url))
+
+
 def collect_links(provider: ProviderReview, row: HashRow | None) -> tuple[tuple[str, str], ...]:
     """Return unique (label, URL) pairs for a hash, or for the provider if `row` is None."""
     labels: dict[str, str] = {}

@@ -57,6 +57,19 @@ def shorten_middle(value: str, width: int) -> str:
     return f"{escaped[: _count_fitting(escaped, available // 3)]}…{escaped[end:]}" if width > 0 else ""
 
 
+def wrap_whole(value: str, width: int) -> list[str]:
+    """Escape the value and split it into lines, without losing any of it. A name is split only if it is too long."""
+    rest, lines = escape_and_limit(value), []
+    while cell_len(rest) > max(1, width):
+        end = max(1, _count_fitting(rest, width))
+        # A space may be just past the end of the line, because it is dropped.
+        breaks = (rest.rfind(": ", 0, end + 1), rest.rfind(" ", 0, end + 1), rest.rfind("/", 0, end))
+        end = next((index + 1 for index in breaks if index > 0), end)
+        lines.append(rest[:end].rstrip())
+        rest = rest[end:].lstrip()
+    return [*lines, rest] if rest else lines
+
+
 def _count_fitting(text: str, width: int) -> int:
     """Return how many characters fit in `width` cells."""
     has_one_cell_each = text.isascii() and text.isprintable()

@@ -1,7 +1,6 @@
 """The list of what needs attention."""
 
 from collections.abc import Callable, Hashable, Mapping
-from functools import lru_cache
 from itertools import islice
 from typing import ClassVar, NamedTuple
 
@@ -9,8 +8,8 @@ from textual.binding import Binding, BindingType
 from textual.content import Content
 from textual.message import Message
 
+from lockwarden.tui.render.list_columns import Line, measure_line
 from lockwarden.tui.render.listing import RowLayout
-from lockwarden.tui.render.release_columns import Line, measure_line
 from lockwarden.tui.state.listing import Listing, Row
 from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.sections import Section
@@ -20,7 +19,6 @@ _CURSOR = "▸"
 _HEADING_STYLE = "bold $text-muted"
 _FRAME_WIDTH = 3
 """The border and the scroll bar."""
-_measure_line = lru_cache(maxsize=10_000)(measure_line)
 
 
 class LineKey(NamedTuple):
@@ -75,7 +73,8 @@ class ReviewList(LineList[LineKey]):
             width = self._width_range[1] - _FRAME_WIDTH
         if self._laid_out[0] is not listing or self._laid_out[1] != width:
             self._laid_out = (listing, width)
-            previous, self._layout = self._layout, RowLayout(overview, width - len(_CURSOR), drifting)
+            previous, is_beside = self._layout, self._width_range is not None
+            self._layout = RowLayout(overview, width - len(_CURSOR), drifting, is_beside=is_beside)
             rows = self._layout.lay_out(listing.rows, previous)
             self._lines = {}
             for row, lines in rows:
@@ -96,7 +95,7 @@ class ReviewList(LineList[LineKey]):
             self.styles.width = None
             return
         narrowest, widest = self._width_range
-        longest = max(map(_measure_line, self._lines.values()), default=0)
+        longest = max(map(measure_line, self._lines.values()), default=0)
         self.styles.width = min(widest, max(narrowest, longest + len(_CURSOR) + _FRAME_WIDTH))
 
     def on_resize(self) -> None:

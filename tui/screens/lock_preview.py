@@ -1,7 +1,7 @@
 """Preview edits to lock files with their evidence, in the facts and the diff of the main screen."""
 
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import islice
+from itertools import chain, islice
 from typing import ClassVar, Final
 
 from textual.binding import Binding, BindingType
@@ -95,14 +95,21 @@ class LockPreviewScreen(FileDiffScreen):
 
     def _render_first_entries(self, count: int, width: int, room: int) -> list[Content]:
         """Render the facts of `count` entries. Name the other edits if they all fit, and otherwise count them."""
-        lines = list(self._render_entries(self.preview.entries[:count], width))
-        rest = self.preview.entries[count:]
-        if not rest:
-            return lines
-        named = list(islice(self._render_entries(rest, width, max_facts=1), max(0, room)))
-        if len(lines) + len(named) < room:
-            return [*lines, *named, Content.styled("The other signers and hashes are listed below the diff", QUIET)]
-        return [*lines, Content.styled(f"and {format_count(len(rest), 'more change')}, listed below the diff", QUIET)]
+        blocks = list(self._render_entries(self.preview.entries[:count], width))
+        spare = room - sum(map(len, blocks))
+        if rest := self.preview.entries[count:]:
+            blocks.append(self._render_rest(rest, width, spare))
+            spare -= len(blocks[-1])
+        # A gap is not worth hiding a fact.
+        if spare >= len(blocks) - 1:
+            return list(_separate(blocks))
+        return list(chain.from_iterable(blocks))
+
+    def _render_rest(self, rest: Sequence[Sequence[RootEntry]], width: int, room: int) -> list[Content]:
+        named = list(islice(chain.from_iterable(self._render_entries(rest, width, max_facts=1)), max(0, room)))
+        if len(named) < room:
+            return [*named, Content.styled("The other signers and hashes are listed below the diff", QUIET)]
+        return [Content.styled(f"and {format_count(len(rest), 'more change')}, listed below the diff", QUIET)]
 
     def _measure_room(self, width: int) -> int:
         above_footer = self.app.size.height - 1
@@ -111,7 +118,7 @@ class LockPreviewScreen(FileDiffScreen):
     def render_footer(self, width: int) -> Iterator[Content]:
         if rest := self.preview.entries[self._count_entries_above() :]:
             yield from render_heading("More changes", width)
-            yield from islice(self._render_entries(rest, width), MAX_LINES)
+            yield from islice(_separate(self._render_entries(rest, width)), MAX_LINES)
 
     def _count_entries_above(self) -> int:
         """Only the first entry may be cut off at the end of the summary."""
@@ -124,7 +131,8 @@ class LockPreviewScreen(FileDiffScreen):
 
     def _render_entries(
         self, groups: Iterable[Sequence[RootEntry]], width: int, max_facts: int | None = None
-    ) -> Iterator[Content]:
+    ) -> Iterator[list[Content]]:
+        """Yield the lines of each edit."""
         overview = self.preview.overview
         for entries in groups:
             first, roots = entries[0], ""
@@ -132,4 +140,11 @@ class LockPreviewScreen(FileDiffScreen):
                 roots = f"in {summarize_roots([entry.path for entry in entries], _MAX_NAMED_ROOTS)}"
             name = overview.name_provider(first.key.address)
             facts = list_proposed_facts(first, name, self.describe_edit(first), roots)
-            yield from render_facts(islice(facts, max_facts), width)
+            yield render_facts(islice(facts, max_facts), width)
+
+
+def _separate(blocks: Iterable[Sequence[Content]]) -> Iterator[Content]:
+    for number, block in enumerate(blocks):
+        if number:
+            yield Content("")
+        yield from block

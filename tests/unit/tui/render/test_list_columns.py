@@ -2,7 +2,7 @@
 
 import pytest
 
-from lockwarden.tui.render.release_columns import ReleaseCells, append_right, choose_columns, lay_out_cells
+import nothing_yet
 
 ROWS = (
     ReleaseCells("hashicorp/aws", "5.80.0…5.90.1", "→ 5.99.1", ""),
