@@ -1,5 +1,7 @@
 """A mirror has patched two packages of a release with 14 platforms."""
 
+import re
+
 import pytest
 from fakes.audit_runner import PreparedAudit
 from fakes.driver import Driver
@@ -25,6 +27,6 @@ def test_mirrors_hashes_come_first(snap_compare, size):
     async def settle(pilot):
         driver = Driver(app, pilot)
         await driver.settle()
-        assert driver.text.count("differs from origin") == 4
+        assert len(re.findall(r"no +yes +differs", driver.text)) == 4
 
     assert snap_compare(app, terminal_size=size, run_before=settle)

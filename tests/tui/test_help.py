@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib
 import pkgutil
+import re
 from collections.abc import Iterable, Iterator
 from typing import Any, Final
 
@@ -67,6 +68,14 @@ async def check_help_search(d: Driver) -> None:
     assert "No matches." in d.prose
     await d.press("escape", "escape")
     assert d.shows(ReviewScreen)
+
+
+def test_next_and_previous_problem_are_listed_together() -> None:
+    async def scenario(d: Driver) -> None:
+        await d.press("question_mark")
+        assert re.search(r"Go to the next problem\s+N\s+Go to the previous problem", d.prose)
+
+    drive(app_of(every_verdict()), scenario)
 
 
 def iter_screen_classes() -> Iterator[type[Screen[Any]]]:

@@ -10,9 +10,8 @@ from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.styles import MAJOR_STYLE
 from lockwarden.tui.render.text import escape_and_limit, measure_width, shorten, shorten_start, wrap_whole
 
-Segment = tuple[str, str]
-"""Escaped text and its style."""
-Line = tuple[Segment, ...]
+Line = tuple[tuple[str, str], ...]
+"""Pieces of escaped text with their styles."""
 
 GAP: Final = 2
 _MAX_VERSIONS_END: Final = 50
@@ -58,6 +57,7 @@ class Columns(NamedTuple):
     width: int
     version_start: int
     scope_start: int
+    count_width: int
     scope_format: ScopeFormat
 
 
@@ -71,8 +71,9 @@ def choose_columns(rows: Sequence[Cells], width: int) -> Columns:
     # The versions move below a long name, where the old version still needs its room.
     ends_below = (row.indent + len(row.change) + version_width for row in rows)
     end = max([_find_widest(ends, limit), *ends_below])
-    end = min(end + 1, limit)  # The longest name gets a second space if there is room.
-    return Columns(width, end - version_width, end + gap, scope_format)
+    end = min(end + bool(version_width), limit)  # The versions get a second space before them if there is room.
+    count_width = min(scope_width, max((len(row.count) for row in rows), default=0))
+    return Columns(width, end - version_width, end + gap, count_width, scope_format)
 
 
 def _measure_before_version(cells: Cells) -> int:
@@ -122,7 +123,7 @@ def lay_out_cells(cells: Cells, columns: Columns) -> tuple[Line, ...]:
             lines.append(())
         lines[-1] = append_at(lines[-1], start, versions)
     if beside and measure_line(lines[-1]) < scope_start <= available - measure_width(beside):
-        lines[-1] = append_at(lines[-1], scope_start, ((escape_and_limit(beside), QUIET),))
+        lines[-1] = append_at(lines[-1], scope_start, ((escape_and_limit(beside).ljust(columns.count_width), QUIET),))
     elif cells.version and cells.scope:
         lines.append(scope)
     return tuple(lines)
@@ -130,15 +131,13 @@ def lay_out_cells(cells: Cells, columns: Columns) -> tuple[Line, ...]:
 
 def _format_scope(cells: Cells, scope_format: ScopeFormat) -> str:
     """Return the text for the scope's column."""
-    match scope_format:
-        case ScopeFormat.BESIDE:
-            return cells.scope or cells.count
-        case ScopeFormat.BELOW:
-            return ""
-        case ScopeFormat.COUNT:
-            return cells.count
-        case ScopeFormat.NUMBER:
-            return _abbreviate_count(cells.count)
+    if scope_format is ScopeFormat.BESIDE:
+        return cells.scope or cells.count
+    if scope_format is ScopeFormat.COUNT:
+        return cells.count
+    if scope_format is ScopeFormat.NUMBER:
+        return _abbreviate_count(cells.count)
+    return ""
 
 
 def _lay_out_versions(cells: Cells, columns: Columns) -> tuple[int, Line]:
@@ -150,23 +149,26 @@ def _lay_out_versions(cells: Cells, columns: Columns) -> tuple[int, Line]:
     return version_start - len(change), ((change, "" if "→" in change else QUIET), (version, ""))
 
 
-def align_details(extents: Mapping[Hashable, tuple[int, int]], width: int) -> dict[Hashable, int]:
-    """Return where each row's details start, if they fit. An extent is the end of the cells and the details' width.
+class Extent(NamedTuple):
+    has_problem: bool
+    cells_end: int
+    details_width: int
 
-    All details start in one column. A further column is added only for those that would not fit there.
-    """
+
+def align_details(extents: Mapping[Hashable, Extent], width: int) -> dict[Hashable, int]:
+    """Return where each row's details start, if they fit. A column is added only for those that fit in no other."""
     columns: set[int] = set()
     starts = {}
-    for key, (end, needed) in sorted(extents.items(), key=itemgetter(1), reverse=True):
-        start = max((start for start in (*columns, end + GAP) if start + needed <= width), default=None)
-        if start is not None:
-            starts[key] = start
-            columns.add(start)
+    # Problems choose first, so that a note cannot split their column.
+    for key, (_, end, needed) in sorted(extents.items(), key=itemgetter(1), reverse=True):
+        if end + GAP + needed <= width:
+            starts[key] = min((start for start in columns if end + GAP <= start <= width - needed), default=end + GAP)
+            columns.add(starts[key])
     return starts
 
 
 def join_details(details: Details, problem_style: str) -> Line:
-    segments: list[Segment] = []
+    segments: list[tuple[str, str]] = []
     if details.tag:
         segments += ((" " * GAP, ""), (details.tag, MAJOR_STYLE))
     if details.problems:

@@ -21,10 +21,13 @@ from msgspec.structs import replace
 
 from lockwarden.core.fix.versions.version_choices import Obstacle, VersionChoice
 from lockwarden.core.values import Version
-from lockwarden.tui.render.facts import list_facts
+from lockwarden.tui.render.facts import Fact, list_facts, render_facts
+from lockwarden.tui.render.links import render_link
 from lockwarden.tui.render.listing import RowLayout
+from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.screens.version_picker import render_choice
 
+CHANGELOG = "https://github.com/hashicorp/terraform-provider-aws/releases/tag/v5.82.2"
 POLICY = pin(OLD.key.fingerprint) + pin(NEW_KEY.fingerprint)
 
 
@@ -75,7 +78,7 @@ def test_versions_are_aligned_and_long_roots_stay_distinct():
     }
     widget, gauge = read_list(build_view(audit_roots(roots)))
 
-    assert widget.index("1.0.0") == gauge.index("3.0.0")
+    assert widget.index("1.2.0") == gauge.index("3.0.0")
     assert "europe" in widget
     assert "africa" in gauge
 
@@ -86,6 +89,24 @@ def test_no_line_is_wider_than_the_list():
 
     for width in range(20, 100):
         assert max(map(len, read_list(view, width))) <= width
+
+
+def test_long_link_keeps_its_host_its_version_and_its_target():
+    for width in range(39, 100):
+        (line,) = render_facts([Fact("Changelog", render_link(CHANGELOG))], width)
+        text = line.plain.split()[1]
+
+        assert len(line) <= width
+        assert text.startswith("https://github.com/")
+        assert text.endswith("/v5.82.2")
+        assert (text == CHANGELOG) is (width >= len("Changelog  " + CHANGELOG))
+        assert line.spans[-1].style.link == CHANGELOG
+
+
+def test_url_wraps_if_it_is_no_link_or_its_host_would_be_cut():
+    for value, width in ((render_plain(CHANGELOG), 60), (render_link(CHANGELOG), 38)):
+        lines = render_facts([Fact("", value)], width)
+        assert "".join(line.plain.strip() for line in lines) == CHANGELOG
 
 
 def test_only_a_version_that_the_policy_forbids_is_crossed_out():
