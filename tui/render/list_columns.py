@@ -187,7 +187,7 @@ def stack_details(details: Details, problem_style: str, width: int) -> list[Line
     texts = [(details.tag, MAJOR_STYLE)]
     texts += ((problem, problem_style) for problem in problems)
     texts.append((", ".join(details.notes), QUIET))
-    return [((part, style),) for text, style in texts for part in wrap_whole(text, width)]
+    return [((part, style),) for text, style in texts if text for part in wrap_whole(text, width)]
 
 
 def append_at(line: Line, start: int, rest: Line) -> Line:

@@ -60,7 +60,7 @@ def shorten_middle(value: str, width: int) -> str:
 def wrap_whole(value: str, width: int) -> list[str]:
     """Escape the value and split it into lines, without losing any of it. A name is split only if it is too long."""
     rest, lines = escape_and_limit(value), []
-    while cell_len(rest) > max(1, width):
+    while measure_width(rest) > max(1, width):
         end = max(1, _count_fitting(rest, width))
         # A space may be just past the end of the line, because it is dropped.
         breaks = (rest.rfind(": ", 0, end + 1), rest.rfind(" ", 0, end + 1), rest.rfind("/", 0, end))
@@ -91,7 +91,8 @@ def shorten_hash(text: str, width: int) -> str:
 
 def measure_width(value: str) -> int:
     """Return the width of the escaped value in cells."""
-    is_plain = value.isascii() and value.isprintable() and len(value) <= MAX_DISPLAY_LENGTH
+    text = value.replace("…", ".")  # A long list has thousands of shortened names, and `cell_len` is slow.
+    is_plain = text.isascii() and text.isprintable() and len(text) <= MAX_DISPLAY_LENGTH
     if is_plain:
         return len(value)
     return cell_len(escape_and_limit(value))

@@ -29,9 +29,8 @@ def test_edits_are_separated_where_there_is_room() -> None:
         await d.settle()
         assert read_summary(d) == "Edit Signer Hashes | Edit Signer Hashes | Edit Signer Hashes"
 
-        await d.pilot.resize_terminal(80, 24)
+        await d.pilot.resize_terminal(80, 15)
         await d.settle()
-        print(d.text)
-        assert read_summary(d) == "Edit Signer Hashes Edit Signer Hashes Edit"
+        assert read_summary(d) == "Edit Signer Hashes Edit Edit"
 
     drive(files_app(files, audit=PreparedAudit(AUDITS)), scenario, size=(120, 40))
