@@ -27,6 +27,6 @@ def test_mirrors_hashes_come_first(snap_compare, size):
     async def settle(pilot):
         driver = Driver(app, pilot)
         await driver.settle()
-        assert len(re.findall(r"no +yes +differs", driver.text)) == 4
+        assert len(re.findall(r"yes +differs", driver.text)) == 4
 
     assert snap_compare(app, terminal_size=size, run_before=settle)

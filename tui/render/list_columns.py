@@ -15,8 +15,9 @@ Line = tuple[tuple[str, str], ...]
 
 GAP: Final = 2
 _MAX_VERSIONS_END: Final = 50
+_MAX_PROVIDER_WIDTH: Final = 30
 _MAX_VERSION_WIDTH: Final = 10
-"""A row that exceeds one of these two limits does not widen the column of every row."""
+"""A row that exceeds one of these three limits does not widen the column of every row."""
 _MIN_SCOPE_WIDTH: Final = 22
 """A root's name is not shortened further than this to fit beside the versions."""
 _MAX_LISTED_PROBLEMS: Final = 2
@@ -32,7 +33,7 @@ class Cells(NamedTuple):
     """Precedes the locked version, such as "5.80.0 → " or "new "."""
     version: str = ""
     scope: str = ""
-    """What the row covers, such as "envs/prod" or "20 roots"."""
+    """The roots or providers of the row, such as "envs/prod" or "20 roots"."""
     count: str = ""
     """The short form of the scope, such as "1 root". A release without one always shows its scope."""
 
@@ -63,7 +64,8 @@ class Columns(NamedTuple):
 
 def choose_columns(rows: Sequence[Cells], width: int) -> Columns:
     version_width = max((len(row.version) for row in rows if len(row.version) <= _MAX_VERSION_WIDTH), default=0)
-    ends = {_measure_before_version(row) + version_width for row in rows}
+    aligned = (row for row in rows if not row.version or len(row.name) <= _MAX_PROVIDER_WIDTH)
+    ends = {_measure_before_version(row) + version_width for row in aligned}
     limit = min(width, _MAX_VERSIONS_END)
     scope_format, gap, scope_width = _choose_scope_format(rows, room=width - GAP - _find_widest(ends, limit))
 
