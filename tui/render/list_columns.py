@@ -34,8 +34,8 @@ class Cells(NamedTuple):
     version: str = ""
     scope: str = ""
     """The roots or providers of the row, such as "envs/prod" or "20 roots"."""
-    count: str = ""
-    """The short form of the scope, such as "1 root". A release without one always shows its scope."""
+    short_scope: str = ""
+    """A count, such as "1 root". A release without one always shows its scope."""
 
 
 class Details(NamedTuple):
@@ -74,7 +74,7 @@ def choose_columns(rows: Sequence[Cells], width: int) -> Columns:
     ends_below = (row.indent + len(row.change) + version_width for row in rows)
     end = max([_find_widest(ends, limit), *ends_below])
     end = min(end + bool(version_width), limit)  # The versions get a second space before them if there is room.
-    count_width = min(scope_width, max((len(row.count) for row in rows), default=0))
+    count_width = min(scope_width, max((len(row.short_scope) for row in rows), default=0))
     return Columns(width, end - version_width, end + gap, count_width, scope_format)
 
 
@@ -91,13 +91,13 @@ def _find_widest(widths: Iterable[int], limit: int) -> int:
 
 def _choose_scope_format(rows: Sequence[Cells], room: int) -> tuple[ScopeFormat, int, int]:
     """Return the most detailed format that fits beside every name, with the gap and the width that it needs."""
-    scope_width = min(max((measure_width(row.scope or row.count) for row in rows), default=0), _MIN_SCOPE_WIDTH)
+    scope_width = min(max((measure_width(row.scope or row.short_scope) for row in rows), default=0), _MIN_SCOPE_WIDTH)
     if 0 < scope_width <= room:
         return ScopeFormat.BESIDE, GAP, scope_width
     # A change has few releases, so each can take two lines. Any other section can be long.
     if not scope_width or any(row.change for row in rows):
         return ScopeFormat.BELOW, 0, 0
-    count = max((row.count for row in rows), key=len)
+    count = max((row.short_scope for row in rows), key=len)
     if len(count) <= room:
         return ScopeFormat.COUNT, GAP, len(count)
     return ScopeFormat.NUMBER, 1, len(_abbreviate_count(count))
@@ -134,11 +134,11 @@ def lay_out_cells(cells: Cells, columns: Columns) -> tuple[Line, ...]:
 def _format_scope(cells: Cells, scope_format: ScopeFormat) -> str:
     """Return the text for the scope's column."""
     if scope_format is ScopeFormat.BESIDE:
-        return cells.scope or cells.count
+        return cells.scope or cells.short_scope
     if scope_format is ScopeFormat.COUNT:
-        return cells.count
+        return cells.short_scope
     if scope_format is ScopeFormat.NUMBER:
-        return _abbreviate_count(cells.count)
+        return _abbreviate_count(cells.short_scope)
     return ""
 
 
