@@ -1,5 +1,8 @@
 """Declaration of `upgrade`."""
 
+import re
+from typing import Final
+
 import click
 from click.core import ParameterSource
 
@@ -15,11 +18,15 @@ from lockwarden.cli.shared.options import (
     version_change_options,
 )
 
+_VERSION: Final = re.compile(r"v?\d+(\.\d+([.+-].*)?)?")
+
 
 class _Upgrade(Command):
     """Separates the providers from the paths, before the paths decide whether to search subdirectories."""
 
     def invoke(self, ctx: click.Context) -> object:
+        from lockwarden.core.values.errors import UnknownProviderError
+
         arguments = list(ctx.params["paths"])
         providers = []
         # A repository can have a directory that is named after a provider, such as `aws`.
@@ -29,7 +36,31 @@ class _Upgrade(Command):
         ctx.params.update(providers=tuple(providers), paths=tuple(filter(is_path_argument, arguments)))
         if not ctx.params["upgrade_all"]:
             _warn_about_ambiguous_paths(ctx.params["paths"])
-        return super().invoke(ctx)
+        try:
+            return super().invoke(ctx)
+        except UnknownProviderError as error:
+            _explain_misplaced_argument(error.name, providers)
+            raise
+
+
+def _explain_misplaced_argument(name: str, providers: list[str]) -> None:
+    """Raise InputError with the form that works, if the argument that names no provider is a path or a version."""
+    from lockwarden.core.values.errors import InputError
+    from lockwarden.core.values.shell_words import quote_word
+
+    if is_path_argument(name):
+        raise InputError(
+            f"cannot upgrade “{name}”: this is a path, not a provider",
+            hint=f"name a provider first, as in `lockwarden upgrade PROVIDER {quote_word(name)}`, or add `--all`",
+        )
+    if _VERSION.fullmatch(name):
+        provider = "PROVIDER"
+        if name in providers[1:]:
+            provider = providers[providers.index(name, 1) - 1]
+        raise InputError(
+            f"cannot upgrade “{name}”: this is a version, not a provider",
+            hint=f"join the provider and the version with `=`, as in `{quote_word(f'{provider}={name}')}`",
+        )
 
 
 def _warn_about_ambiguous_paths(paths: tuple[str, ...]) -> None:

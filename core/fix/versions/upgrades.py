@@ -13,7 +13,7 @@ from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.argument_lists import split_lists, split_release
-from lockwarden.core.values.errors import InputError, InvalidVersionError
+from lockwarden.core.values.errors import InputError, InvalidVersionError, UnknownProviderError
 from lockwarden.core.values.levels import Level
 from lockwarden.core.workspace.discovery.named_releases import match_providers
 
@@ -106,12 +106,11 @@ def _match_one_provider(name: str, addresses: Collection[ProviderAddress]) -> se
     matches = match_providers(name, addresses)
     if len({address.namespace for address in matches}) == 1:
         return matches
-    reason = "several providers have this name" if matches else "no such provider is in use"
     choices = ", ".join(sorted(map(str, matches or addresses))[:_MAX_CHOICES])
-    raise InputError(
-        f"cannot upgrade “{name}”: {reason}",
-        hint=f"choose one of: {choices}" if choices else "specify the directory of a root module",
-    )
+    hint = f"choose one of: {choices}" if choices else "specify the directory of a root module"
+    if matches:
+        raise InputError(f"cannot upgrade “{name}”: several providers have this name", hint=hint)
+    raise UnknownProviderError(f"cannot upgrade “{name}”: no such provider is in use", name=name, hint=hint)
 
 
 def _list_locked_versions(addresses: Collection[ProviderAddress], targets: Sequence[FixTarget]) -> list[Version]:

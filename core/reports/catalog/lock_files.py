@@ -77,7 +77,7 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.DUPLICATE_PROVIDER_LOCK: ProblemDescription(
         "provider locked twice",
         "The lock file has two `provider` blocks for the same provider, usually because of a bad merge.",
-        "Run `lockwarden resolve` to compare the duplicate blocks and keep the confirmed hashes.",
+        "Run `lockwarden resolve --write` to check the duplicate blocks and keep the confirmed hashes.",
         severity=Severity.ERROR,
     ),
     ProblemCode.MISSING_REQUIRED_ARGUMENT: ProblemDescription(
@@ -271,7 +271,7 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.UNRESOLVED_MERGE_CONFLICT: ProblemDescription(
         "merge conflict",
         "The lock file contains Git conflict markers.",
-        "Run `lockwarden resolve` to compare both sides of the merge conflict and keep the confirmed hashes.",
+        "Run `lockwarden resolve --write` to check both sides of the merge conflict and keep the confirmed hashes.",
         severity=Severity.ERROR,
     ),
     ProblemCode.CANNOT_BE_CONFIRMED: ProblemDescription(

@@ -15,7 +15,11 @@ from lockwarden.core.tfconfig.unknowns.unread_parts import UnreadPart
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.hints import quote_command
 
-FETCH_HINT: Final = Hint("add `--fetch-modules` to read the requirements of remote modules", Action.FETCH_MODULES)
+FETCH_HINT: Final = Hint(
+    "run `check` with `--fetch-known-modules` to read modules from the hosts that the base already uses. "
+    "`--fetch-modules` contacts any host, so use it only for a change that you trust",
+    Action.FETCH_MODULES,
+)
 CHECK_MODULES_HINT: Final = Hint(
     "run " + quote_command("check", "--fetch-modules") + " to read the requirements of remote modules",
     Action.FETCH_MODULES,
