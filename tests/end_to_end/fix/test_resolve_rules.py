@@ -1,6 +1,5 @@
 """`resolve` applies the rules that the commit hook applies, and says what it has let in."""
 
-import subprocess
 from dataclasses import replace
 from types import SimpleNamespace
 
@@ -12,22 +11,11 @@ from end_to_end.support.registries.incidents import POLICY, deny_versions, pin
 from end_to_end.support.registries.outages import publish_without_windows_package
 from end_to_end.support.registries.release_dates import publish, write_policy
 from end_to_end.support.repositories.fix_project import LOCKED, Project, drop_zh, list_codes
+from end_to_end.support.repositories.project_merges import start_merge
 from end_to_end.support.repositories.rule_changes import APPROVALS
 from fakes.git_commands import git
 
 ROTATED = "newest, other key"
-
-
-def start_merge(project: Project, *, base: dict[str, str], ours: dict[str, str], theirs: dict[str, str]) -> None:
-    project.write(base)
-    project.commit()
-    git(project.directory, "branch", "ours")
-    for checkout, files in ((["-b", "theirs"], theirs), (["ours"], ours)):
-        git(project.directory, "checkout", *checkout)
-        project.write(files)
-        project.commit()
-    with pytest.raises(subprocess.CalledProcessError):
-        git(project.directory, "merge", "theirs")
 
 
 def resolve(project: Project, *arguments: str, expected: int = 0) -> set[str]:
