@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from builders.versioned_releases import LINUX, LOCK_FILE, list_hashes, render_configuration, render_entry
+from builders.versioned_releases import LOCK_FILE, list_hashes, render_configuration, render_entry
 from end_to_end.support.registries.incidents import POLICY, deny_versions, pin
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,
@@ -140,6 +140,7 @@ def test_upgrade_names_the_moved_lock_files_without_a_configuration(project: Pro
     (project.directory / "main.tf").unlink()
     project.lock_file.unlink()
     project.write({f"moved/{LOCK_FILE}": project.render("old"), f"current/{LOCK_FILE}": project.render("new")})
+    project.commit()
     report = project.run("upgrade", "widget", "-r", "--dry-run", "--format=json").report
     noted = [file["path"] for file in report["lock_files"] if file["problems"]]
     assert noted == [f"moved/{LOCK_FILE}"]

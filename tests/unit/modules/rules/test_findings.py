@@ -24,6 +24,7 @@ from lockwarden.core.modules.rules.review import LockReview, ModuleReview, map_m
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.status import get_status_for_exit_code
 from lockwarden.core.values.clients import Client
+from lockwarden.core.values.hints import Action, suggests
 
 PLAIN = ListedCall(
     key="m",
@@ -282,6 +283,22 @@ def test_upgrade_is_an_error_until_a_verified_change_locks_it() -> None:
     call = replace(call, lock_change=change, lock_comparison=LockComparison(entry=new))
     assert summarize(call) == ["note module-upgraded"]
     assert summarize(replace(call, locked_files=LockedFilesStatus.MISMATCH)) == ["error module-lock-false"]
+
+
+@table(
+    "files, resolution, action",
+    [
+        (LockedFilesStatus.NONE, MOVED, Action.ACCEPT_MOVED_MODULE),
+        (LockedFilesStatus.MISMATCH, SAME, Action.REINSTALL_MODULE),
+    ],
+)
+def test_false_entry_is_investigated_before_it_is_locked_again(
+    files: LockedFilesStatus, resolution: Resolved, action: Action
+) -> None:
+    change = make_change(LockChangeKind.ADDED, None, WITH_FILES)
+    (finding,) = collect_module_findings(replace(PLAIN, lock_change=change, resolution=resolution, locked_files=files))
+    assert suggests(finding.hint, action)
+    assert finding.hint.startswith("find out why")
 
 
 def test_change_that_adds_unverifiable_files_is_not_told_to_lock_again() -> None:
