@@ -18,7 +18,7 @@ from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.mirrors.subject import MirrorSubject, add_mismatches_of_roots, has_same_problem
 from lockwarden.tui.state.ports import MirrorAccess
 
-_ABSENCE_HINT: Final = "unless another mirror has your build, go back to the review and follow the problem's hint"
+_ABSENCE_HINT: Final = "unless another mirror has your build, press esc and follow the problem's hint"
 """The hash may be planted, or the original of a replaced release. Only the main review can tell."""
 _GO_ON_HINT: Final = "enter another mirror, or press enter to review the whole mirror instead"
 _RETRY_HINT: Final = "press enter to search again"

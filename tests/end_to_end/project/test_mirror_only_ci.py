@@ -31,7 +31,7 @@ class Pipeline:
         self.machine.prepare(self.read_command("lockwarden bundle"))
         self.company.project.commit()
 
-    def check(self, expected: int, shell: str = SCRIPT) -> list[str]:
+    def check(self, expected: int, shell: str = SCRIPT, omit: str = "") -> list[str]:
         """Run CI without a cache, and return the codes of its errors and warnings."""
         self.company.serve()
         respond = make_world_handler(self.company.world)
@@ -42,7 +42,7 @@ class Pipeline:
             return Response(status=403)
 
         self.company.project.server.serve(respond_from_mirror)
-        result = self.machine.run(shell, [self.read_command("--evidence ")])
+        result = self.machine.run(shell, [self.read_command("--evidence ").replace(omit, "")])
         assert result.returncode == expected, result.stdout
         assert all(request.host in MIRROR_URL for request in self.company.project.server.journal.requests)
         self.company.serve()
@@ -97,6 +97,12 @@ def test_version_that_the_mirror_has_lost_fails(upgraded: Pipeline) -> None:
 def test_package_that_the_mirror_has_lost_fails(upgraded: Pipeline) -> None:
     del upgraded.company.mirrored[PATCHED, NEW][DARWIN]
     assert "install-fails" in upgraded.check(1)
+
+
+def test_scheduled_check_notices_a_swap_in_an_unchanged_root(upgraded: Pipeline) -> None:
+    upgraded.company.swap(PATCHED, OLD, DARWIN)
+    upgraded.check(0)
+    assert "other-bytes" in upgraded.check(1, omit="--affected-only --base refs/remotes/origin/main")
 
 
 def test_bundle_that_a_stranger_signed_does_not_pass(upgraded: Pipeline) -> None:
