@@ -1,6 +1,7 @@
 """Replace a hook's advice to add `--with-origin`, which a commit cannot pass, with the policy's setting."""
 
 from collections.abc import Iterable
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -12,6 +13,10 @@ from lockwarden.core.values import Action, ProblemCode
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hints import suggests
 
+_MERGE_POLICY: Final = (
+    "this change sets `with_origin`, but only the committed policy applies. Commit and merge that file on its own first"
+)
+
 
 def suggest_saving_origin(report: Report) -> Report:
     """Print one `sources` block for all providers whose hashes only the origin registry can check."""
@@ -19,15 +24,19 @@ def suggest_saving_origin(report: Report) -> Report:
     if not concerned:
         return report
     findings = [located for diagnostic in concerned for located in diagnostic.findings if _needs_origin(located)]
-    hint = (
-        "the mirror alone cannot confirm these hashes. To check the origin registry in every run, add this block to "
-        f"{_name_policies(findings)}, and merge that change first"
-    )
+    hint = _MERGE_POLICY
+    block: tuple[str, ...] = ()
+    if unsaved := [located for located in findings if not _is_saved(located)]:
+        block = _build_block(unsaved)
+        hint = (
+            "the mirror alone cannot confirm these hashes, so every check needs the origin registry. If CI cannot "
+            f"reach it, CI needs an evidence bundle. Add this block to {_name_policies(unsaved)}, and merge it first"
+        )
 
     def advise(diagnostic: ReportDiagnostic) -> ReportDiagnostic:
         if diagnostic is concerned[-1]:
-            return replace(diagnostic, hints=(hint,), snippet=_build_block(findings))
-        if any(diagnostic is other for other in concerned):
+            return replace(diagnostic, hints=(hint,), snippet=block)
+        if diagnostic.code is ProblemCode.MIRROR_ONLY or any(diagnostic is other for other in concerned):
             return replace(diagnostic, hints=())
         return diagnostic
 
@@ -42,6 +51,13 @@ def _needs_origin(located: LocatedFinding) -> bool:
     if is_placeholder_host(provider.address.hostname.ascii) or find_temporary_failure(provider.audit):
         return False
     return any(suggests(reason.text, Action.ADD_ORIGIN) for reason in finding.all_reasons)
+
+
+def _is_saved(located: LocatedFinding) -> bool:
+    """Return whether the working tree's policy already has the block."""
+    review, provider = located.file.review, located.provider
+    assert review is not None and provider is not None  # noqa: S101, PT018 - the finding is about a provider's hash
+    return review.context.rules.editable_policy.adds_origin(provider.address)
 
 
 def _name_policies(findings: Iterable[LocatedFinding]) -> str:

@@ -122,7 +122,19 @@ class TestLiveMirrorBesideABundle:
         project.write({POLICY: WITH_ORIGIN + REQUIRE_LINUX})
         record(project, bundle)
         fail_requests(project, behind_mirror, {"mirror": 403})
-        assert "error[" not in replay(project, bundle, MIRROR, expected=3).out
+        output = replay(project, bundle, MIRROR, expected=3).out
+        assert "error[" not in output
+        assert "direct {" not in output
+
+    def test_lost_version_warns_if_the_laptop_installs_from_the_registry(self, project: Project, bundle: Path) -> None:
+        project.publish("old", mirrored=["old"])
+        project.write({POLICY: render_rule("sources", f'mirrors = ["{MIRROR_URL}"]') + REQUIRE_LINUX})
+        record(project, bundle)
+        assert list_codes(replay(project, bundle, MIRROR, expected=0).out) == []
+
+        project.publish("old")
+        assert list_codes(replay(project, bundle, MIRROR, expected=0).out) == ["install-fails"]
+        assert list_codes(replay(project, bundle, expected=0).out) == []
 
     def test_hinted_commands_pass_and_catch_a_swap(self, project: Project, behind_mirror: World, bundle: Path) -> None:
         project.write({POLICY: WITH_ORIGIN})
@@ -161,11 +173,15 @@ class TestHookAfterLockingFromTheOrigin:
         policy = read_policy(block.encode(), path=POLICY, folder=company.project.directory)
         assert all(policy.adds_origin(ProviderAddress.parse(f"{HOST}/{name}")) for name in names)
         assert not policy.adds_origin(ProviderAddress.parse(f"{HOST}/{IN_HOUSE}"))
-        assert "--with-origin" not in find_hint(output, "unchecked")
+        assert "--with-origin" not in output
         assert POLICY in find_hint(output, "unchecked")
 
         company.project.write({POLICY: block})
         company.git("add", POLICY)
+        together = team.run_hook(expected=3).out
+        assert "with_origin" in find_hint(together, "unchecked")
+        assert "sources {" not in together
+
         company.git("commit", "--message=Query the origin", "--", POLICY)
         assert list_codes(team.run_hook().out) == []
 
