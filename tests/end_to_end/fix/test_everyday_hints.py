@@ -135,6 +135,13 @@ class TestUpgradeArguments:
     def test_unknown_provider_still_gets_the_choices(self, project: Project) -> None:
         assert list_hints(project.run("upgrade", "acme/gadget", expected=2).err) == [f"choose one of: {ADDRESS}"]
 
+    def test_name_of_two_providers_gets_both_choices(self, project: Project) -> None:
+        namesake = ADDRESS.replace("/acme/", "/other/")
+        lock = project.render("old")
+        project.write({LOCK_FILE: lock + "\n" + lock.replace(ADDRESS, namesake)})
+        hints = list_hints(project.run("upgrade", "widget", expected=2).err)
+        assert hints == [f"choose one of: {ADDRESS}, {namesake}"]
+
 
 def test_upgrade_names_the_moved_lock_files_without_a_configuration(project: Project) -> None:
     (project.directory / "main.tf").unlink()
