@@ -40,6 +40,7 @@ def test_added_edited_and_deleted_files_count(committed: Project) -> None:
     (committed.directory / "prod" / LOCK_FILE).unlink()
     assert count_uncompared(committed, "-r") == 3
     assert count_uncompared(committed, "-r", "dev") == count_uncompared(committed, "dev") == 1
+    assert count_uncompared(committed, "-r", "dev", ".") == 3
 
 
 def test_unchanged_content_does_not_count(committed: Project) -> None:

@@ -117,6 +117,12 @@ class TestNewPublisher:
         assert ("typosquatting" in output) is is_lookalike
         assert "change the policy" not in output
 
+    def test_refusal_of_a_new_entry_has_the_way_in(self, project: Project) -> None:
+        project.lock_file.unlink()
+        project.write({POLICY: render_rule("require", 'namespaces = ["hashicorp"]')})
+        output = project.run("fix", "--client=terraform", expected=1).out
+        assert "pins its signing key" in find_hint(output, "fix-refused")
+
 
 class TestUpgradeArguments:
     @pytest.mark.parametrize("version", ["1.1.0", "v1.1.0", "1.1"])
@@ -132,8 +138,9 @@ class TestUpgradeArguments:
         project.run("upgrade", "widget", "envs/dev")
         assert (project.read_lock("."), project.read_lock("envs/dev")) == (project.render("old"), project.render("new"))
 
-    def test_unknown_provider_still_gets_the_choices(self, project: Project) -> None:
-        assert list_hints(project.run("upgrade", "acme/gadget", expected=2).err) == [f"choose one of: {ADDRESS}"]
+    @pytest.mark.parametrize("name", ["acme/gadget", "1password"])
+    def test_unknown_provider_still_gets_the_choices(self, project: Project, name: str) -> None:
+        assert list_hints(project.run("upgrade", name, expected=2).err) == [f"choose one of: {ADDRESS}"]
 
     def test_name_of_two_providers_gets_both_choices(self, project: Project) -> None:
         namesake = ADDRESS.replace("/acme/", "/other/")

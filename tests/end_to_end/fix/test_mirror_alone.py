@@ -118,6 +118,26 @@ class TestLiveMirrorBesideABundle:
         (tmp_path / "in-house").mkdir()
         assert list_codes(replay(project, bundle, "--source", str(tmp_path / "in-house"), expected=0).out) == []
 
+    def test_network_mirror_stops_init_before_the_registry(self, project: Project, bundle: Path) -> None:
+        configure(project, NETWORK_MIRROR + "\ndirect {}")
+        project.publish("old", mirrored=["old"])
+        project.write({POLICY: REQUIRE_LINUX})
+        record(project, bundle)
+        assert list_codes(replay(project, bundle, MIRROR, expected=0).out) == []
+
+        project.publish("old")
+        assert list_codes(replay(project, bundle, MIRROR, expected=1).out) == ["install-fails"]
+
+    def test_registry_supplies_what_a_directory_has_lost(self, project: Project, bundle: Path, tmp_path: Path) -> None:
+        directory = tmp_path / "providers"
+        project.copy_package("old", directory, LINUX)
+        configure(project, f'filesystem_mirror {{\n path = "{directory}"\n}}\ndirect {{}}')
+        project.write({POLICY: REQUIRE_LINUX})
+        record(project, bundle)
+
+        shutil.rmtree(directory / ADDRESS)
+        assert list_codes(replay(project, bundle, "--source", str(directory), expected=0).out) == []
+
     def test_outage_of_the_mirror_is_no_error(self, project: Project, behind_mirror: World, bundle: Path) -> None:
         project.write({POLICY: WITH_ORIGIN + REQUIRE_LINUX})
         record(project, bundle)
@@ -240,6 +260,18 @@ class TestRequiredZh:
         assert "--with-origin" in hint
         assert not list_commands(hint)
         run(project, "upgrade", "--all", "--with-origin", expected=0)
+
+    def test_missing_h1_needs_no_origin(self, project: Project, behind_mirror: World) -> None:
+        project.lock_file.write_text(drop_zh(project.render("old", platforms=[DARWIN])))
+        project.write({POLICY: render_rule("require", 'schemes = ["h1"]', f'platforms = ["{LINUX}"]')})
+        assert "--with-origin" not in find_hint(run(project, "check", expected=1), "platform-required")
+
+    def test_in_house_provider_has_no_origin_to_name(self, company: Company) -> None:
+        company.start(IN_HOUSE)
+        require_zh = f'require {{\n  providers = ["{HOST}/{IN_HOUSE}"]\n  schemes = ["zh"]\n}}\n'
+        company.project.write({POLICY: render_declaration() + require_zh})
+        hint = find_hint(company.run_text("check", "dev", expected=1).out, "scheme-required")
+        assert "origin" not in hint
 
 
 def test_missing_version_is_added_to_the_mirror_first(project: Project, behind_mirror: World) -> None:
