@@ -72,7 +72,7 @@ class WriteController:
         if failure is None:
             if prepared.on_written is not None:
                 prepared.on_written()
-            self._app.show_message(prepared.message)
+            self._app.show_message(prepared.message, waits_for_key=prepared.has_next_step)
         elif prepared.on_failed is not None:
             prepared.on_failed(failure)
         else:

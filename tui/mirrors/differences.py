@@ -66,8 +66,8 @@ WORDINGS: Final = {
     GroupKind.UNCHECKED: Wording(_UNKNOWN, "could not be downloaded or checked", "could not be downloaded or checked"),
     GroupKind.WAITING: Wording(
         _WARNING,
-        "is identical, and can be locked once the build is approved",
-        "are identical, and can be locked once the build is approved",
+        "is identical, and can be locked once the build is approved, if the build is your own",
+        "are identical, and can be locked once the build is approved, if the build is your own",
     ),
     GroupKind.APPROVED: Wording(_GOOD, "approved", "approved"),
     GroupKind.IDENTICAL: Wording(_GOOD, "identical", "identical"),

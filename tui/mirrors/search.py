@@ -13,13 +13,15 @@ from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.review.mirrors.comparison import get_mirror_result
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.platforms import by_popularity
-from lockwarden.tui.mirrors.subject import MirrorSubject, add_mismatches_of_roots, has_same_problem
+from lockwarden.tui.mirrors.subject import MirrorSubject, has_same_problem
 from lockwarden.tui.state.ports import MirrorAccess
 
 _ABSENCE_HINT: Final = "unless another mirror has your build, press esc and follow the problem's hint"
 """The hash may be planted, or the original of a replaced release. Only the main review can tell."""
+_LOCATION_HINT: Final = "check the mirror's URL or directory"
 _GO_ON_HINT: Final = "enter another mirror, or press enter to review the whole mirror instead"
 _RETRY_HINT: Final = "press enter to search again"
 
@@ -72,6 +74,8 @@ class _Gap(NamedTuple):
 @dataclass(slots=True)
 class BuildSearch:
     build: UnknownBuild
+    absence: str = ""
+    """What the last search did not find. A list of packages keeps saying so, because it could look like a result."""
     _finished: str = ""
     """The location that was searched last, unless the user is offered another try."""
     _incomplete: set[str] = field(default_factory=set)
@@ -84,7 +88,7 @@ class BuildSearch:
         self, access: MirrorAccess, reviews: Sequence[Review], mirror: SourceSpec, report: EventCallback
     ) -> FoundBuild:
         """Raises SearchFailedError unless a package has one of the hashes."""
-        build, self._finished = self.build, ""
+        build, self._finished, self.absence = self.build, "", ""
         # A hash names no platform, so the user's choice of platforms does not limit the search.
         requested = frozenset[Platform]().union(*(review.platforms for review in reviews))
         platforms = PlatformChoice(requested=requested, all_platforms=True)
@@ -92,14 +96,18 @@ class BuildSearch:
         comparisons = await access.audit(reviews, mirror, platforms, report, only)
         audits = (provider.audit for review in comparisons for provider in review.providers)
         results = [get_mirror_result(audit) for audit in audits if audit is not None]
+        gap = next(filter(None, map(_find_gap, results)), None)
 
         if found := _identify_build(build, results, comparisons):
             self._finished = mirror.location
+            if gap is None and (others := build.hashes - found.subject.hashes):
+                count = format_count(len(others), "other unexplained hash is", "other unexplained hashes are")
+                self.absence = f"{count} in no package of {build.release}"
             return found
-        gap = next(filter(None, map(_find_gap, results)), None)
         if gap is None:
             self._finished = mirror.location
-            raise SearchFailedError(_describe_absence(build, results), next_step=_GO_ON_HINT, hint=_ABSENCE_HINT)
+            self.absence, hint = _describe_absence(build, results)
+            raise SearchFailedError(self.absence, next_step=_GO_ON_HINT, hint=hint)
 
         # A failure may be temporary. One that repeats must not keep the user from reviewing the mirror.
         next_step = _RETRY_HINT
@@ -120,7 +128,6 @@ def _identify_build(
     platforms = frozenset(package.platform for package in matches)
     hashes = build.hashes & {hash_ for package in matches for hash_ in package.hashes}
     subject = MirrorSubject(results[0].source, build.address, build.version, platforms, hashes)
-    subject = add_mismatches_of_roots(subject, comparisons)
     roots = set()
     for review in comparisons:
         is_in_row = Path(review.lock_file.path) in build.paths
@@ -146,7 +153,9 @@ def _find_gap(result: SourceResult) -> _Gap | None:
     return None
 
 
-def _describe_absence(build: UnknownBuild, results: Sequence[SourceResult]) -> str:
+def _describe_absence(build: UnknownBuild, results: Sequence[SourceResult]) -> tuple[str, str]:
+    """Return the message and its hint."""
     if any(package.hashes for result in results for package in result.packages):
-        return f"no package of {build.release} on this mirror has {build.noun}"
-    return f"this mirror does not have {build.release}"
+        return f"no package of {build.release} on this mirror has {build.noun}", _ABSENCE_HINT
+    # A mistyped path has no release at all, which is no reason to remove the hash.
+    return f"this mirror does not have {build.release}", _LOCATION_HINT

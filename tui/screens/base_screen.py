@@ -124,13 +124,16 @@ class BaseScreen(GuardedScreen[None]):
         if action and self.explain_disabled(action) != reason:
             self.hide_message()
 
-    def show_message(self, message: str) -> None:
+    def show_message(self, message: str, *, waits_for_key: bool = False) -> None:
         """Show a message above the footer for a few seconds. Ignored while the screen is opening or closing."""
         self._disabled_notice = ("", "")
         with use_keys_of(self):
             text = render_hint_text(message)
+        seconds: float | None = self.lockwarden.message_seconds
+        if waits_for_key:
+            seconds = None
         for line in self.query_children(Notice):
-            line.show_message(text, self.lockwarden.message_seconds)
+            line.show_message(text, seconds)
 
     def note_user_input(self) -> None:
         """Dismiss the last message on a key press or click."""

@@ -40,6 +40,8 @@ class PreparedWrite(Struct, frozen=True, kw_only=True):
     steps: Sequence[WriteStep]
     message: str
     """Shown once every file is written."""
+    has_next_step: bool = False
+    """Whether the message names a step that no screen repeats, so that it must stay until the user presses a key."""
     approved: ApprovedHash | None = None
     edits_constraints: bool = False
     reload: Callable[[], Awaitable[None]] | None = None

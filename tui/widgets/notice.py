@@ -36,10 +36,12 @@ class Notice(Static):
         """Shown whenever there is no message. Neither a key nor the timer hides it."""
         self.display = covers_border
 
-    def show_message(self, message: str, seconds: float) -> None:
+    def show_message(self, message: str, seconds: float | None) -> None:
+        """Without `seconds`, only a key or a click hides the message."""
         self._stop_timer()
         self._set_message(render_hint_text(message))
-        self._timer = self.set_timer(seconds, self.hide)
+        if seconds is not None:
+            self._timer = self.set_timer(seconds, self.hide)
 
     def _stop_timer(self) -> None:
         if self._timer is not None:

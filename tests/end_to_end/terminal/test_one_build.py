@@ -1,5 +1,6 @@
 """Approving one locked build approves that build, by every route. `C` searches a mirror for an unexplained hash."""
 
+import asyncio
 import re
 
 import pytest
@@ -121,11 +122,27 @@ def test_search_selects_only_the_locked_build(compared_mirror, platforms):
     async def scenario(d):
         await search(d, mirror.source)
         assert list_selected(d) == {RARE}
+        assert "1 other unexplained hash is in no package" in d.prose
         await approve(d)
         assert d.app.files.exit_code == 1
 
     open_review(mirror, scenario, *ROOTS, platform=platforms)
     assert [set(map(str, record.hashes)) for record in read_records(mirror)] == [set(build.hashes)]
+
+
+def test_search_does_not_select_a_swapped_package_of_a_locked_platform(compared_mirror):
+    mirror = compared_mirror
+    mirror.patch(LINUX, DARWIN)
+    create_roots(mirror)
+    mirror.lock(mirror.packages[OLD][LINUX].h1, platforms=(LINUX, DARWIN), root="dev")
+
+    async def scenario(d):
+        await search(d, mirror.source)
+        assert list_selected(d) == {LINUX}
+        assert [str(package.platforms[0]) for package in d.screen.compared.unselected] == [DARWIN]
+        assert "in no package" not in d.prose
+
+    open_review(mirror, scenario, *ROOTS)
 
 
 def test_search_downloads_one_release(compared_mirror):
@@ -136,6 +153,8 @@ def test_search_downloads_one_release(compared_mirror):
         mirror.downloading_hosts.clear()
         await search(d, mirror.source)
         assert mirror.downloads == (0, len(PLATFORMS))
+        await press(d, "enter")
+        assert mirror.downloads == (0, 2 * len(PLATFORMS))
 
     open_review(mirror, scenario, *ROOTS)
 
@@ -154,6 +173,7 @@ def test_planted_hash_selects_nothing_until_the_user_asks_for_the_whole_mirror(c
         assert not d.screen.compared.packages
         await press(d, "enter")
         assert (d.screen.compared.subject, len(d.screen.compared.packages)) == (None, 2 * len(PLATFORMS))
+        assert ABSENT in d.prose
 
     open_review(mirror, scenario, *ROOTS)
 
@@ -167,6 +187,7 @@ def test_another_mirror_is_searched_too(compared_mirror, tmp_path):
     async def scenario(d):
         await search(d, str(tmp_path / "empty"))
         assert f"this mirror does not have {NAME} {OLD}" in d.prose
+        assert "follow the problem's hint" not in d.prose
         await d.fill(mirror.source)
         await press(d, "enter")
         assert list_selected(d) == {LINUX}
@@ -244,7 +265,9 @@ def test_identical_packages_can_be_locked_once_the_build_is_approved(compared_mi
         await search(d, mirror.source)
         assert f"{others} are identical, and can be locked once the build is approved" in d.prose
         assert sum(package.status is MirrorStatus.WAITING for package in d.screen.compared.left_out) == others
+        d.app.message_seconds = 0.01  # This message must outlast the timer.
         await approve(d)
+        await asyncio.sleep(0.1)
         assert f"{others} identical packages can be locked" in d.message
         assert packages[DARWIN].h1 not in read_hashes(mirror)["dev"]
 
