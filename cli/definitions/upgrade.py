@@ -39,20 +39,23 @@ class _Upgrade(Command):
         try:
             return super().invoke(ctx)
         except UnknownProviderError as error:
-            _explain_misplaced_argument(error.name, providers)
+            _explain_misplaced_argument(error.name, providers, error.choices)
             raise
 
 
-def _explain_misplaced_argument(name: str, providers: list[str]) -> None:
+def _explain_misplaced_argument(name: str, providers: list[str], choices: str) -> None:
     """Raise InputError with the form that works, if the argument that names no provider is a path or a version."""
     from lockwarden.core.values.errors import InputError
     from lockwarden.core.values.shell_words import quote_word
 
     if is_path_argument(name):
-        raise InputError(
-            f"cannot upgrade “{name}”: this is a path, not a provider",
-            hint=f"name a provider first, as in `lockwarden upgrade PROVIDER {quote_word(name)}`, or add `--all`",
-        )
+        hint = f"name a provider first, as in `lockwarden upgrade PROVIDER {quote_word(name)}`"
+        # `--all` would upgrade more than the provider that the user has named.
+        if providers == [name]:
+            hint += ", or add `--all`"
+        if choices:
+            hint += f". The providers in use include {choices}"
+        raise InputError(f"cannot upgrade “{name}”: this is a path, not a provider", hint=hint)
     if _VERSION.fullmatch(name):
         provider = "PROVIDER"
         if name in providers[1:]:

@@ -110,7 +110,8 @@ def _match_one_provider(name: str, addresses: Collection[ProviderAddress]) -> se
     hint = f"choose one of: {choices}" if choices else "specify the directory of a root module"
     if matches:
         raise InputError(f"cannot upgrade “{name}”: several providers have this name", hint=hint)
-    raise UnknownProviderError(f"cannot upgrade “{name}”: no such provider is in use", name=name, hint=hint)
+    message = f"cannot upgrade “{name}”: no such provider is in use"
+    raise UnknownProviderError(message, name=name, choices=choices, hint=hint)
 
 
 def _list_locked_versions(addresses: Collection[ProviderAddress], targets: Sequence[FixTarget]) -> list[Version]:

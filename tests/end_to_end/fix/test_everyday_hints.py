@@ -4,6 +4,7 @@ import re
 
 import pytest
 from builders.versioned_releases import LOCK_FILE, list_hashes, render_configuration, render_entry
+from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, configure
 from end_to_end.support.registries.incidents import POLICY, deny_versions, pin
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,
@@ -29,7 +30,7 @@ def find_hint(output: str, code: str) -> str:
 
 
 def list_takes(hint: str) -> list[str]:
-    return re.findall(r"`--take ([^`]*)`", hint)
+    return re.findall(r"--take ([^` ]+)", hint)
 
 
 class TestConflict:
@@ -65,7 +66,7 @@ class TestRefusedMerge:
         project.publish("new", ROTATED)
         policy = pin(project.releases["new"])
         hint = self.refuse(project, policy, ours=project.render("new"), theirs=project.render(ROTATED))
-        assert hint.index("`signing_key ") < hint.index("`--take ")
+        assert hint.index("`signing_key ") < hint.index("--take ")
         assert list_takes(hint) == [f"{ADDRESS}=1.1.0"]
         project.run("resolve", "--platform=auto", "--write", "--take", *list_takes(hint))
         assert project.lock_file.read_text() == project.render("new")
@@ -94,6 +95,27 @@ class TestRefusedMerge:
         theirs = {LOCK_FILE: project.render(ROTATED), POLICY: policy + deny_versions("1.1.0")}
         start_merge(project, base={POLICY: policy}, ours={LOCK_FILE: project.render("new")}, theirs=theirs)
         assert "--take" not in find_hint(project.run("resolve", "--platform=auto", expected=1).out, "fix-refused")
+
+    def test_each_root_gets_a_command_for_its_own_versions(self, project: Project) -> None:
+        project.publish("old", "new", "newest")
+        ours = {f"dev/{LOCK_FILE}": project.render("new"), f"prod/{LOCK_FILE}": project.render("old")}
+        theirs = dict.fromkeys(ours, project.render("newest"))
+        base = {POLICY: deny_versions("2.0.0"), "dev/main.tf": require_widget(), "prod/main.tf": require_widget()}
+        start_merge(project, base=base | dict.fromkeys(ours, ""), ours=ours, theirs=theirs)
+        output = project.run("resolve", "--platform=auto", "dev", "prod", expected=1).out
+        for command in list_commands(output, "resolve"):
+            project.run(*command)
+        assert (project.read_lock("dev"), project.read_lock("prod")) == (project.render("new"), project.render("old"))
+
+    def test_version_that_the_mirror_lacks_is_checked_at_the_origin(self, project: Project) -> None:
+        configure(project, NETWORK_MIRROR)
+        project.publish("new", "newest", mirrored=["new"])
+        ours, theirs = ({LOCK_FILE: project.render(name)} for name in ("new", "newest"))
+        start_merge(project, base={}, ours=ours, theirs=theirs)
+        output = project.lockwarden.run("resolve", "--write", folder=project.directory, expected=3).out
+        assert "--with-origin" in find_hint(output, "fix-incomplete")
+        project.lockwarden.run("resolve", "--write", "--with-origin", folder=project.directory, expected=0)
+        assert '"2.0.0"' in project.lock_file.read_text()
 
     def test_other_version_is_named_after_a_refused_choice(self, project: Project) -> None:
         project.publish("new", "newest")
@@ -137,6 +159,12 @@ class TestUpgradeArguments:
         assert command == ["upgrade", "PROVIDER", "envs/dev"]
         project.run("upgrade", "widget", "envs/dev")
         assert (project.read_lock("."), project.read_lock("envs/dev")) == (project.render("old"), project.render("new"))
+
+    def test_directory_before_a_provider_is_not_told_to_upgrade_all(self, project: Project) -> None:
+        project.write({"dev/main.tf": require_widget()})
+        (hint,) = list_hints(project.run("upgrade", "dev", "acme/widget", expected=2).err)
+        assert "--all" not in hint
+        assert ADDRESS in hint
 
     @pytest.mark.parametrize("name", ["acme/gadget", "1password"])
     def test_unknown_provider_still_gets_the_choices(self, project: Project, name: str) -> None:

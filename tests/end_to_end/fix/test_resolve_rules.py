@@ -10,7 +10,7 @@ from end_to_end.support.mirrors.own_builds import OWN, render_approval
 from end_to_end.support.registries.incidents import POLICY, deny_versions, pin
 from end_to_end.support.registries.outages import publish_without_windows_package
 from end_to_end.support.registries.release_dates import publish, write_policy
-from end_to_end.support.repositories.fix_project import LOCKED, Project, drop_zh, list_codes
+from end_to_end.support.repositories.fix_project import ADDRESS, LOCKED, Project, drop_zh, list_codes, list_commands
 from end_to_end.support.repositories.project_merges import start_merge
 from end_to_end.support.repositories.rule_changes import APPROVALS
 from fakes.git_commands import git
@@ -145,6 +145,16 @@ def test_young_release_is_taken_only_on_request(project: Project) -> None:
     start_merge(project, base={}, ours={LOCK_FILE: project.render("new")}, theirs={LOCK_FILE: project.render("newest")})
     assert resolve(project, expected=1) == {"fix-refused"}
     assert resolve(project, "--take=theirs", expected=1) == {"release-too-new"}
+    assert project.lock_file.read_text() == project.render("newest")
+
+
+def test_refusal_of_a_young_release_has_a_command_for_each_version(project: Project) -> None:
+    publish(project, new=30, newest=1)
+    write_policy(project)
+    start_merge(project, base={}, ours={LOCK_FILE: project.render("new")}, theirs={LOCK_FILE: project.render("newest")})
+    keep_old, keep_young = list_commands(project.run("resolve", "--platform=auto", expected=1).out, "resolve")
+    assert f"{ADDRESS}=1.1.0" in keep_old
+    assert list_codes(project.run(*keep_young, expected=1).out) == ["release-too-new"]
     assert project.lock_file.read_text() == project.render("newest")
 
 
