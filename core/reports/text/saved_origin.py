@@ -20,7 +20,9 @@ _MERGE_POLICY: Final = (
 
 def suggest_saving_origin(report: Report) -> Report:
     """Print one `sources` block for all providers whose hashes only the origin registry can check."""
-    concerned = [diagnostic for diagnostic in report.diagnostics if any(map(_needs_origin, diagnostic.findings))]
+    # `install-fails` can absorb unchecked hashes. Its own hint, to fill the mirror, is the step that works.
+    unchecked = (diagnostic for diagnostic in report.diagnostics if diagnostic.code is ProblemCode.UNCHECKED)
+    concerned = [diagnostic for diagnostic in unchecked if any(map(_needs_origin, diagnostic.findings))]
     if not concerned:
         return report
     findings = [located for diagnostic in concerned for located in diagnostic.findings if _needs_origin(located)]

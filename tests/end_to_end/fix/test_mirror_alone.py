@@ -112,6 +112,17 @@ class TestLiveMirrorBesideABundle:
         shutil.rmtree(carried / ADDRESS)
         assert list_codes(replay(project, bundle, "--source", str(carried), expected=1).out) == ["install-fails"]
 
+    @pytest.mark.parametrize("names", [("public", "internal"), ("internal",)], ids=["both", "one"])
+    def test_directories_with_one_name_are_not_confused(self, project, bundle, tmp_path: Path, names) -> None:
+        public, internal = tmp_path / "public/providers", tmp_path / "internal/providers"
+        project.copy_package("old", public, LINUX)
+        internal.mkdir(parents=True)
+        configure(project, "\n".join(f'filesystem_mirror {{\n path = "{path}"\n}}' for path in (public, internal)))
+        project.write({POLICY: WITH_ORIGIN + REQUIRE_LINUX})
+        record(project, bundle)
+        sources = [f"--source={tmp_path / name}/providers" for name in names]
+        assert list_codes(replay(project, bundle, *sources, expected=0).out) == []
+
     def test_other_mirror_need_not_have_the_release(self, project, behind_mirror, bundle, tmp_path: Path) -> None:
         project.write({POLICY: WITH_ORIGIN + REQUIRE_LINUX})
         record(project, bundle)
@@ -226,6 +237,15 @@ class TestHookAfterLockingFromTheOrigin:
         unchecked = "".join(block for block in output.split("\n\n") if block.startswith("warning[unchecked]"))
         assert ["in_house" in hint for hint in list_hints(unchecked) if "--with-origin" in hint] == [True]
 
+    def test_version_that_the_mirror_lacks_is_added_to_it(self, project: Project, behind_mirror: World) -> None:
+        project.commit()
+        project.lock_file.write_text(drop_zh(project.render("new")))
+        Team(project).git("add", "--all")
+        project.publish("old", "new", mirrored=["old"])
+        output = Team(project).run_hook(expected=3).out
+        assert "fill-mirror" in find_hint(output, "install-fails")
+        assert "sources {" not in output
+
     def test_check_by_hand_keeps_the_option(self, company: Company) -> None:
         self.start(company, PATCHED)
         assert "--with-origin" in find_hint(company.run_text("check", "dev", expected=3).out, "unchecked")
@@ -285,6 +305,22 @@ def test_missing_version_is_added_to_the_mirror_first(project: Project, behind_m
     assert project.lock_file.read_text() == drop_zh(project.render("new"))
 
 
+@pytest.mark.parametrize("rules", [REQUIRE_LINUX, ""], ids=["required", "not required"])
+@pytest.mark.parametrize("is_patched", [True, False])
+def test_only_a_publishers_package_is_copied_again(company: Company, rules: str, is_patched: bool) -> None:
+    company.adopt(PATCHED, rules=rules)
+    version = OLD
+    if not is_patched:
+        version = NEW
+        company.mirrored[PATCHED, NEW] = dict(company.public[PATCHED, NEW].packages)
+        company.serve()
+        company.run_text("upgrade", "--all", "dev")
+    del company.mirrored[PATCHED, version][LINUX]
+    company.serve()
+    output = company.run_text("check", "dev", "--no-cache", expected=int(bool(rules))).out
+    assert ("fill-mirror" in find_hint(output, "install-fails")) is not is_patched
+
+
 class TestUnavailableOldPackage:
     OLD_PACKAGES = r"^mirror.*1\.0\.0.*\.zip"
 
@@ -332,7 +368,9 @@ class TestUnavailableOldPackage:
         fail_requests(project, world, {self.OLD_PACKAGES: 500, r"1\.0\.0.*(zip|SUMS)": 404})
         first = find_hint(run(project, "upgrade", "widget=1.1.0", expected=3), "fix-incomplete")
         assert re.findall(r"`(--[\w-]+)`", first) == ["--with-origin", "--platform"]
-        assert not list_commands(run(project, "upgrade", "widget=1.1.0", "--with-origin", expected=3), "upgrade")
+        second = run(project, "upgrade", "widget=1.1.0", "--with-origin", expected=3)
+        assert not list_commands(second, "upgrade")
+        assert "ask the publisher" in second
         run(project, "upgrade", "widget=1.1.0", "--with-origin", *BOTH, expected=0)
 
 
