@@ -1,6 +1,6 @@
 """Search a mirror for the package of a locked hash that no source has."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -10,7 +10,7 @@ from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.reports.model.grouping import abbreviate_addresses
-from lockwarden.core.review.mirrors.comparison import get_mirror_result
+from lockwarden.core.review.mirrors.comparison import MirrorPackage, get_mirror_result
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count
@@ -74,8 +74,8 @@ class _Gap(NamedTuple):
 @dataclass(slots=True)
 class BuildSearch:
     build: UnknownBuild
-    absence: str = ""
-    """What the last search did not find. A list of packages keeps saying so, because it could look like a result."""
+    _missing: frozenset[Hash] = frozenset()
+    """The hashes that no package had in the last search, if it was complete."""
     _finished: str = ""
     """The location that was searched last, unless the user is offered another try."""
     _incomplete: set[str] = field(default_factory=set)
@@ -84,11 +84,23 @@ class BuildSearch:
         """The user asks for a review of the whole mirror by entering it again after its search."""
         return mirror.location != self._finished
 
+    def describe_missing(self, packages: Iterable[MirrorPackage]) -> str:
+        """A list of packages could look like the search's result, so it repeats what the search did not find."""
+        # The user may have uploaded the build since the search.
+        served = {hash_ for package in packages if package.on_mirror for hash_ in package.on_mirror.hashes}
+        missing = self._missing - served
+        if not missing:
+            return ""
+        noun = self.build.noun
+        if missing != self.build.hashes:
+            noun = format_count(len(missing), "other unexplained hash", "other unexplained hashes")
+        return f"no package of {self.build.release} on this mirror has {noun}"
+
     async def run(
         self, access: MirrorAccess, reviews: Sequence[Review], mirror: SourceSpec, report: EventCallback
     ) -> FoundBuild:
         """Raises SearchFailedError unless a package has one of the hashes."""
-        build, self._finished, self.absence = self.build, "", ""
+        build, self._finished, self._missing = self.build, "", frozenset()
         # A hash names no platform, so the user's choice of platforms does not limit the search.
         requested = frozenset[Platform]().union(*(review.platforms for review in reviews))
         platforms = PlatformChoice(requested=requested, all_platforms=True)
@@ -100,14 +112,12 @@ class BuildSearch:
 
         if found := _identify_build(build, results, comparisons):
             self._finished = mirror.location
-            if gap is None and (others := build.hashes - found.subject.hashes):
-                count = format_count(len(others), "other unexplained hash is", "other unexplained hashes are")
-                self.absence = f"{count} in no package of {build.release}"
+            if gap is None:
+                self._missing = build.hashes - found.subject.hashes
             return found
         if gap is None:
-            self._finished = mirror.location
-            self.absence, hint = _describe_absence(build, results)
-            raise SearchFailedError(self.absence, next_step=_GO_ON_HINT, hint=hint)
+            self._finished, self._missing = mirror.location, build.hashes
+            raise self._build_absence_error(results)
 
         # A failure may be temporary. One that repeats must not keep the user from reviewing the mirror.
         next_step = _RETRY_HINT
@@ -116,6 +126,13 @@ class BuildSearch:
         self._incomplete.add(mirror.location)
         message = f"the search of {build.release} for {build.noun} is incomplete: {gap.reason}"
         raise SearchFailedError(message, next_step=next_step, hint=gap.hint)
+
+    def _build_absence_error(self, results: Sequence[SourceResult]) -> SearchFailedError:
+        if any(package.hashes for result in results for package in result.packages):
+            return SearchFailedError(self.describe_missing(()), next_step=_GO_ON_HINT, hint=_ABSENCE_HINT)
+        # A mistyped path has no release at all, which is no reason to remove the hash.
+        message = f"this mirror does not have {self.build.release}"
+        return SearchFailedError(message, next_step=_GO_ON_HINT, hint=_LOCATION_HINT)
 
 
 def _identify_build(
@@ -151,11 +168,3 @@ def _find_gap(result: SourceResult) -> _Gap | None:
             cause = package.detail or package.client_refusal or "its h1 could not be computed"
             return _Gap(f"the {platform} package was not read ({cause})", package.hint)
     return None
-
-
-def _describe_absence(build: UnknownBuild, results: Sequence[SourceResult]) -> tuple[str, str]:
-    """Return the message and its hint."""
-    if any(package.hashes for result in results for package in result.packages):
-        return f"no package of {build.release} on this mirror has {build.noun}", _ABSENCE_HINT
-    # A mistyped path has no release at all, which is no reason to remove the hash.
-    return f"this mirror does not have {build.release}", _LOCATION_HINT

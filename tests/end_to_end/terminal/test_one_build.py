@@ -122,7 +122,7 @@ def test_search_selects_only_the_locked_build(compared_mirror, platforms):
     async def scenario(d):
         await search(d, mirror.source)
         assert list_selected(d) == {RARE}
-        assert "1 other unexplained hash is in no package" in d.prose
+        assert f"{ABSENT} 1 other unexplained hash" in d.prose
         await approve(d)
         assert d.app.files.exit_code == 1
 
@@ -140,7 +140,7 @@ def test_search_does_not_select_a_swapped_package_of_a_locked_platform(compared_
         await search(d, mirror.source)
         assert list_selected(d) == {LINUX}
         assert [str(package.platforms[0]) for package in d.screen.compared.unselected] == [DARWIN]
-        assert "in no package" not in d.prose
+        assert ABSENT not in d.prose
 
     open_review(mirror, scenario, *ROOTS)
 
@@ -174,6 +174,22 @@ def test_planted_hash_selects_nothing_until_the_user_asks_for_the_whole_mirror(c
         await press(d, "enter")
         assert (d.screen.compared.subject, len(d.screen.compared.packages)) == (None, 2 * len(PLATFORMS))
         assert ABSENT in d.prose
+
+    open_review(mirror, scenario, *ROOTS)
+
+
+def test_build_that_was_uploaded_after_the_search_is_not_called_absent(compared_mirror):
+    mirror = compared_mirror
+    create_roots(mirror, build_package(NAME, OLD, LINUX, "patched").h1)
+
+    async def scenario(d):
+        await search(d, mirror.source)
+        assert ABSENT in d.prose
+        mirror.patch(LINUX)
+        mirror.serve()
+        await press(d, "enter")
+        assert len(d.screen.compared.unselected) > 0
+        assert ABSENT not in d.prose
 
     open_review(mirror, scenario, *ROOTS)
 
