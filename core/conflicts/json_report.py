@@ -1,9 +1,10 @@
 """JSON output of `resolve` (`lockwarden.resolution/1`)."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final, Literal, Self
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.conflicts.merge import Candidate, OmittedHash, ResolvedProvider
 from lockwarden.core.conflicts.resolution import ResolvedFile
@@ -17,6 +18,7 @@ from lockwarden.core.reports.model.json_values import ProblemJson, SourceJson, T
 from lockwarden.core.reports.model.limits import SizeBudget, truncate_text
 from lockwarden.core.reports.model.reason_lines import format_reasons
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions, complete_commands
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -189,7 +191,14 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
     problems: list[ProblemJson]
 
     @classmethod
-    def from_file(cls, resolved_file: ResolvedFile, *, written: bool, problems: Iterable[Problem] = ()) -> Self:
+    def from_file(
+        cls,
+        resolved_file: ResolvedFile,
+        *,
+        written: bool,
+        problems: Iterable[Problem] = (),
+        options: RepeatedOptions = NO_OPTIONS,
+    ) -> Self:
         result = resolved_file.resolution
         lines = [] if resolved_file.after is None else compute_diff(result.conflict.data, resolved_file.after)
         errors = list(problems)
@@ -201,7 +210,7 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
             hunks=[HunkJson.from_hunk(hunk) for hunk in result.conflict.hunks],
             sides=[SideJson.from_side(side) for side in result.conflict.sides],
             providers=[
-                ResolvedProviderJson.from_provider(provider, resolved_file.list_problems(provider))
+                ResolvedProviderJson.from_provider(provider, _list_problems(resolved_file, provider, options))
                 for provider in result.providers
             ],
             alike=[str(provider.address) for provider in result.unchanged],
@@ -225,6 +234,12 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
             difference=[],
             problems=[ProblemJson.from_problem(problem) for problem in errors],
         )
+
+
+def _list_problems(file: ResolvedFile, provider: ResolvedProvider, options: RepeatedOptions) -> Iterator[Problem]:
+    """Without its root, a hint's `resolve --take` would select that version in every conflict."""
+    for problem in file.list_problems(provider):
+        yield replace(problem, hint=complete_commands(problem.hint, [file.path], options))
 
 
 class ResolutionJson(Struct, frozen=True, kw_only=True):

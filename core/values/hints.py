@@ -90,6 +90,7 @@ class Action(Enum):
     UPGRADE = auto()
     RETRY_AFTER_PIN = auto()
     COMPARE_LARGE_MODULE = auto()
+    TAKE_VERSION = auto()
 
     # Aliases for backward compatibility.
     CREATE_LOCK_FILE = FIX

@@ -103,19 +103,27 @@ class TestRefusedMerge:
         base = {POLICY: deny_versions("2.0.0"), "dev/main.tf": require_widget(), "prod/main.tf": require_widget()}
         start_merge(project, base=base | dict.fromkeys(ours, ""), ours=ours, theirs=theirs)
         output = project.run("resolve", "--platform=auto", "dev", "prod", expected=1).out
+        report = project.run("resolve", "--platform=auto", "dev", "prod", "--format=json", expected=1).out
+        assert list_commands(report, "resolve") == list_commands(output, "resolve")
         for command in list_commands(output, "resolve"):
             project.run(*command)
         assert (project.read_lock("dev"), project.read_lock("prod")) == (project.render("new"), project.render("old"))
 
-    def test_version_that_the_mirror_lacks_is_checked_at_the_origin(self, project: Project) -> None:
+    @pytest.mark.parametrize("is_mirrored", [True, False])
+    def test_origin_is_advised_only_for_a_version_that_the_mirror_has(self, project: Project, is_mirrored) -> None:
+        """Any other version may be a stranger's release under an in-house provider's name."""
         configure(project, NETWORK_MIRROR)
-        project.publish("new", "newest", mirrored=["new"])
+        mirrored = ["new"]
+        if is_mirrored:
+            mirrored.append("newest")
+        project.publish("new", "newest", mirrored=mirrored)
         ours, theirs = ({LOCK_FILE: project.render(name)} for name in ("new", "newest"))
-        start_merge(project, base={}, ours=ours, theirs=theirs)
+        start_merge(project, base={POLICY: pin(project.releases["new"])}, ours=ours, theirs=theirs)
         output = project.lockwarden.run("resolve", "--write", folder=project.directory, expected=3).out
-        assert "--with-origin" in find_hint(output, "fix-incomplete")
-        project.lockwarden.run("resolve", "--write", "--with-origin", folder=project.directory, expected=0)
-        assert '"2.0.0"' in project.lock_file.read_text()
+        assert ("--with-origin" in find_hint(output, "fix-incomplete")) is is_mirrored
+        if is_mirrored:
+            project.lockwarden.run("resolve", "--write", "--with-origin", folder=project.directory, expected=0)
+            assert '"2.0.0"' in project.lock_file.read_text()
 
     def test_other_version_is_named_after_a_refused_choice(self, project: Project) -> None:
         project.publish("new", "newest")
