@@ -13,9 +13,9 @@ from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, get_mirror_result
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.tui.mirrors.differences import inflect
 from lockwarden.tui.mirrors.subject import MirrorSubject, has_same_problem
 from lockwarden.tui.state.ports import MirrorAccess
 
@@ -93,7 +93,7 @@ class BuildSearch:
             return ""
         noun = self.build.noun
         if missing != self.build.hashes:
-            noun = format_count(len(missing), "other unexplained hash", "other unexplained hashes")
+            noun = inflect(len(missing), "the other unexplained hash", "the other unexplained hashes")
         return f"no package of {self.build.release} on this mirror has {noun}"
 
     async def run(

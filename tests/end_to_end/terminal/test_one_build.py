@@ -122,7 +122,7 @@ def test_search_selects_only_the_locked_build(compared_mirror, platforms):
     async def scenario(d):
         await search(d, mirror.source)
         assert list_selected(d) == {RARE}
-        assert f"{ABSENT} 1 other unexplained hash" in d.prose
+        assert f"{ABSENT} the other unexplained hash" in d.prose
         await approve(d)
         assert d.app.files.exit_code == 1
 
