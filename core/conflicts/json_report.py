@@ -1,10 +1,10 @@
 """JSON output of `resolve` (`lockwarden.resolution/1`)."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
+from functools import partial
 from typing import Final, Literal, Self
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from lockwarden.core.conflicts.merge import Candidate, OmittedHash, ResolvedProvider
 from lockwarden.core.conflicts.resolution import ResolvedFile
@@ -157,7 +157,9 @@ class ResolvedProviderJson(Struct, frozen=True, kw_only=True):
     """Why the provider is not resolved, or the findings about its resolved entry, such as a new signer."""
 
     @classmethod
-    def from_provider(cls, provider: ResolvedProvider, problems: Iterable[Problem]) -> Self:
+    def from_provider(
+        cls, provider: ResolvedProvider, problems: Iterable[Problem], render_hint: Callable[[str], str]
+    ) -> Self:
         entry = provider.entry
         return cls(
             address=str(provider.address),
@@ -169,7 +171,7 @@ class ResolvedProviderJson(Struct, frozen=True, kw_only=True):
             hashes=[] if entry is None else encode_hashes(entry.hash_set),
             left_out=[LeftOutHashJson.from_hash(omitted) for omitted in provider.omitted],
             notes=list(provider.notes),
-            problems=[ProblemJson.from_problem(problem) for problem in problems],
+            problems=[ProblemJson.from_problem(problem, render_hint=render_hint) for problem in problems],
         )
 
 
@@ -202,6 +204,8 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
         result = resolved_file.resolution
         lines = [] if resolved_file.after is None else compute_diff(result.conflict.data, resolved_file.after)
         errors = list(problems)
+        # Without its root, a hint's `resolve --take` would select that version in every conflict.
+        render_hint = partial(complete_commands, lock_files=[resolved_file.path], options=options)
         return cls(
             path=resolved_file.path,
             conflict=result.conflict.kind,
@@ -210,7 +214,7 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
             hunks=[HunkJson.from_hunk(hunk) for hunk in result.conflict.hunks],
             sides=[SideJson.from_side(side) for side in result.conflict.sides],
             providers=[
-                ResolvedProviderJson.from_provider(provider, _list_problems(resolved_file, provider, options))
+                ResolvedProviderJson.from_provider(provider, resolved_file.list_problems(provider), render_hint)
                 for provider in result.providers
             ],
             alike=[str(provider.address) for provider in result.unchanged],
@@ -234,12 +238,6 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
             difference=[],
             problems=[ProblemJson.from_problem(problem) for problem in errors],
         )
-
-
-def _list_problems(file: ResolvedFile, provider: ResolvedProvider, options: RepeatedOptions) -> Iterator[Problem]:
-    """Without its root, a hint's `resolve --take` would select that version in every conflict."""
-    for problem in file.list_problems(provider):
-        yield replace(problem, hint=complete_commands(problem.hint, [file.path], options))
 
 
 class ResolutionJson(Struct, frozen=True, kw_only=True):

@@ -113,7 +113,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     ),
     Action.UNSET_VARIABLE: "restart with {name} unset, or press ⟨base⟩ to choose another base revision",
     Action.TAKE_SIDE: "press ⟨switch version⟩ to choose a side's version",
-    Action.TAKE_VERSION: "press ⟨switch version⟩ until you have selected {version}",
+    Action.TAKE_VERSION: "press ⟨switch version⟩ to switch sides until you have selected {version}",
     Action.UPGRADE: "press ⟨versions⟩ to lock {version}",
     Action.USE_NEW_RULES: "to review the roots under the new rules, press ⟨base⟩ to choose “no base”",
 }

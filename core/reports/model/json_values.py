@@ -3,7 +3,7 @@
 `scripts/schemas.py` generates the published schemas from these structs and their docstrings.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from datetime import UTC, datetime
 from typing import Annotated, Literal, Self, overload
 
@@ -77,12 +77,12 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
     """Absent unless the policy ignores the problem."""
 
     @classmethod
-    def from_problem(cls, problem: Problem, path: str = "") -> Self:
+    def from_problem(cls, problem: Problem, path: str = "", *, render_hint: Callable[[str], str] = str) -> Self:
         return cls(
             code=problem.code,
             severity=problem.severity,
             message=problem.message,
-            hint=problem.hint,
+            hint=render_hint(problem.hint),
             source=problem.source,
             line=problem.line,
             path=problem.path or path or UNSET,
