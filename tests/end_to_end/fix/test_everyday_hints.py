@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from builders.versioned_releases import LOCK_FILE, list_hashes, render_configuration, render_entry
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, list_hashes, render_configuration, render_entry
 from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, configure
 from end_to_end.support.registries.incidents import POLICY, deny_versions, pin
 from end_to_end.support.repositories.fix_project import (
@@ -145,6 +145,12 @@ class TestNewPublisher:
         output = project.run(command, expected=1).out
         assert ("pins its signing key" in find_hint(output, "namespace-not-allowed")) is not is_lookalike
         assert ("typosquatting" in output) is is_lookalike
+        assert "change the policy" not in output
+
+    def test_withheld_hash_of_a_lookalike_is_not_told_to_change_the_policy(self, project: Project) -> None:
+        project.lock_file.write_text(project.render("old", platforms=[LINUX]))
+        project.write({POLICY: render_rule("require", 'namespaces = ["acrne"]')})
+        output = project.run("lock", "--platform", DARWIN, "-v", expected=1).out
         assert "change the policy" not in output
 
     def test_refusal_of_a_new_entry_has_the_way_in(self, project: Project) -> None:

@@ -291,7 +291,7 @@ class TestRequiredZh:
         require_zh = f'require {{\n  providers = ["{HOST}/{IN_HOUSE}"]\n  schemes = ["zh"]\n}}\n'
         company.project.write({POLICY: render_declaration() + require_zh})
         hint = find_hint(company.run_text("check", "dev", expected=1).out, "scheme-required")
-        assert "origin" not in hint
+        assert "`schemes`" not in hint
 
 
 def test_missing_version_is_added_to_the_mirror_first(project: Project, behind_mirror: World) -> None:
