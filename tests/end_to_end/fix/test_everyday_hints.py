@@ -169,7 +169,9 @@ class TestUpgradeArguments:
 
     def test_directory_without_a_provider(self, project: Project) -> None:
         project.write({"envs/dev/main.tf": require_widget(), f"envs/dev/{LOCK_FILE}": project.render("old")})
-        (command,) = list_commands(project.run("upgrade", "envs/dev", expected=2).err)
+        error = project.run("upgrade", "envs/dev", expected=2).err
+        assert "`--all`" in error
+        (command,) = list_commands(error)
         assert command == ["upgrade", "PROVIDER", "envs/dev"]
         project.run("upgrade", "widget", "envs/dev")
         assert (project.read_lock("."), project.read_lock("envs/dev")) == (project.render("old"), project.render("new"))

@@ -39,6 +39,7 @@ from end_to_end.support.repositories.fix_project import (
     list_commands,
     list_hints,
     render_rule,
+    require_widget,
 )
 from end_to_end.support.repositories.rule_changes import Team
 from servers.https import make_world_handler
@@ -339,6 +340,21 @@ class TestUnavailableOldPackage:
         project.write({POLICY: render_rule(f'mirror "{directory}"', "trusted = true")})
         fail_requests(project, behind_mirror, {self.OLD_PACKAGES: 502})
         run(project, "upgrade", "--all", *BOTH, MIRROR, f"--source={directory}", expected=3)
+
+    @pytest.mark.parametrize(("policy", "exit_code"), [(TRUST, 0), ("", 3)], ids=["both trust", "one trusts"])
+    def test_shared_lock_file_needs_the_trust_of_every_root(self, project, behind_mirror, policy, exit_code) -> None:
+        project.write({POLICY: TRUST, f"prod/{POLICY}": policy, "prod/main.tf": require_widget()})
+        (project.directory / "prod" / LOCK_FILE).symlink_to(f"../{LOCK_FILE}")
+        world = project.publish("old", "new", mirrored=["old", "new"], mirror_lists_hashes=False)
+        fail_requests(project, world, {self.OLD_PACKAGES: 502})
+        run(project, "upgrade", "--all", "-r", *BOTH, expected=exit_code)
+        assert ('"1.1.0"' in project.lock_file.read_text()) is (exit_code == 0)
+
+    def test_registry_outage_is_awaited_without_any_mirror(self, project: Project) -> None:
+        fail_requests(project, project.publish("old", "new"), {r"1\.0\.0": 502})
+        output = run(project, "upgrade", "widget=1.1.0", *BOTH, expected=3)
+        assert "fix-incomplete" in list_codes(output)
+        assert project.lock_file.read_text() == project.render("old")
 
     @pytest.mark.parametrize("is_approved", [True, False])
     def test_in_house_provider_needs_only_an_approval(self, company: Company, is_approved: bool) -> None:
