@@ -294,3 +294,24 @@ def test_identical_packages_can_be_locked_once_the_build_is_approved(compared_mi
 
     open_review(mirror, scenario, *ROOTS)
     assert packages[DARWIN].h1 in read_hashes(mirror)["dev"] & read_hashes(mirror)["prod"]
+
+
+def test_lock_file_that_changes_during_the_preview_is_not_overwritten(compared_mirror):
+    mirror = compared_mirror
+    mirror.kind = OCI
+    mirror.patch(LINUX)
+    create_roots(mirror, mirror.packages[OLD][LINUX].h1)
+    before = read_hashes(mirror)
+    edited = mirror.project.read_lock("prod") + "# Edited in another window.\n"
+
+    async def scenario(d):
+        await search(d, mirror.source)
+        await give_reason(d)
+        await d.reach(FileDiffScreen)
+        mirror.project.write({f"prod/{LOCK_FILE}": edited})
+        await press(d, "y")
+        assert f"prod/{LOCK_FILE} has changed" in d.prose
+
+    open_review(mirror, scenario, *ROOTS)
+    assert mirror.project.read_lock("prod") == edited
+    assert read_hashes(mirror) == before
