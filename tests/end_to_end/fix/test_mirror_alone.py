@@ -13,6 +13,7 @@ from builders.versioned_releases import (
     list_hashes,
     make_key,
     make_release,
+    render_configuration,
     render_entry,
     render_header,
 )
@@ -123,6 +124,32 @@ class TestLiveMirrorBesideABundle:
         record(project, bundle)
         sources = [f"--source={tmp_path / name}/providers" for name in names]
         assert list_codes(replay(project, bundle, *sources, expected=0).out) == []
+
+    def test_directory_does_not_replace_a_namesake_that_serves_other_providers(self, project, bundle, tmp_path) -> None:
+        project.publish("old", "old gadget")
+        gadget = project.releases["old gadget"]
+        widgets, gadgets = tmp_path / "widgets/providers", tmp_path / "gadgets/providers"
+        project.copy_package("old", widgets, LINUX)
+        project.copy_package("old gadget", gadgets, LINUX)
+        methods = (
+            f'filesystem_mirror {{\n path = "{path}"\n include = ["{address}"]\n}}'
+            for path, address in ((widgets, ADDRESS), (gadgets, gadget.address))
+        )
+        configure(project, "\n".join(methods))
+        lock = project.render("old") + render_entry(gadget, list_hashes(gadget, [LINUX]))
+        configuration = render_configuration({"acme/widget": "", "acme/gadget": ""})
+        project.write({POLICY: WITH_ORIGIN + REQUIRE_LINUX, LOCK_FILE: lock, "main.tf": configuration})
+        record(project, bundle)
+        assert list_codes(replay(project, bundle, "--source", str(widgets), expected=0).out) == []
+
+    def test_mirror_that_two_methods_name_is_still_recognised(self, project, behind_mirror, bundle: Path) -> None:
+        patterns = ("other/*", "acme/*")
+        methods = (f'network_mirror {{\n url = "{MIRROR_URL}"\n include = ["{pattern}"]\n}}' for pattern in patterns)
+        configure(project, "\n".join(methods))
+        project.write({POLICY: WITH_ORIGIN + REQUIRE_LINUX})
+        record(project, bundle)
+        project.publish("old")
+        assert list_codes(replay(project, bundle, MIRROR, expected=1).out) == ["install-fails"]
 
     def test_other_mirror_need_not_have_the_release(self, project, behind_mirror, bundle, tmp_path: Path) -> None:
         project.write({POLICY: WITH_ORIGIN + REQUIRE_LINUX})
@@ -320,6 +347,7 @@ def test_only_a_publishers_package_is_copied_again(company: Company, rules: str,
     company.serve()
     output = company.run_text("check", "dev", "--no-cache", expected=int(bool(rules))).out
     assert ("fill-mirror" in find_hint(output, "install-fails")) is not is_patched
+    assert "unchecked" not in list_codes(output)
 
 
 class TestUnavailableOldPackage:
