@@ -12,6 +12,7 @@ from end_to_end.support.repositories.fix_project import (
     PLANTED_H1,
     REMOTE_MODULE,
     Project,
+    drop_zh,
     list_codes,
     list_commands,
     list_hints,
@@ -109,27 +110,54 @@ class TestRefusedMerge:
             project.run(*command)
         assert (project.read_lock("dev"), project.read_lock("prod")) == (project.render("new"), project.render("old"))
 
-    @pytest.mark.parametrize("is_mirrored", [True, False])
-    def test_origin_is_advised_only_for_a_version_that_the_mirror_has(self, project: Project, is_mirrored) -> None:
-        """Any other version may be a stranger's release under an in-house provider's name."""
+    @pytest.mark.parametrize("on_mirror", ["new", "new, rebuilt"])
+    def test_origin_is_advised_only_for_hashes_that_the_mirror_has(self, project: Project, on_mirror: str) -> None:
+        """Any other hashes may belong to a stranger's release under an in-house provider's name."""
         configure(project, NETWORK_MIRROR)
-        mirrored = ["new"]
-        if is_mirrored:
-            mirrored.append("newest")
-        project.publish("new", "newest", mirrored=mirrored)
-        ours, theirs = ({LOCK_FILE: project.render(name)} for name in ("new", "newest"))
-        start_merge(project, base={POLICY: pin(project.releases["new"])}, ours=ours, theirs=theirs)
+        project.publish("old", "new", mirrored=["old", on_mirror])
+        ours, theirs = ({LOCK_FILE: project.render(name)} for name in ("old", "new"))
+        start_merge(project, base={POLICY: pin(project.releases["new"]), LOCK_FILE: ""}, ours=ours, theirs=theirs)
         output = project.lockwarden.run("resolve", "--write", folder=project.directory, expected=3).out
-        assert ("--with-origin" in find_hint(output, "fix-incomplete")) is is_mirrored
-        if is_mirrored:
+        is_same_release = on_mirror == "new"
+        assert ("--with-origin" in find_hint(output, "fix-incomplete")) is is_same_release
+        if is_same_release:
             project.lockwarden.run("resolve", "--write", "--with-origin", folder=project.directory, expected=0)
-            assert '"2.0.0"' in project.lock_file.read_text()
+            assert '"1.1.0"' in project.lock_file.read_text()
+
+    def test_missing_version_is_added_to_the_mirror_before_the_older_one_is_kept(self, project: Project) -> None:
+        configure(project, NETWORK_MIRROR)
+        project.publish("new", "newest", mirrored=["new"])
+        ours, theirs = ({LOCK_FILE: drop_zh(project.render(name))} for name in ("newest", "new"))
+        start_merge(project, base={}, ours=ours, theirs=theirs)
+        output = project.lockwarden.run("resolve", "--write", folder=project.directory, expected=3).out
+        hint = find_hint(output, "fix-incomplete")
+        assert hint.index("mirror") < hint.index("older") < hint.index("--take")
+        assert "--with-origin" not in hint
+
+        project.publish("new", "newest", mirrored=["new", "newest"])
+        project.lockwarden.run("resolve", "--write", folder=project.directory, expected=0)
+        assert '"2.0.0"' in project.lock_file.read_text()
+
+    @pytest.mark.parametrize("choices", [("acme/gadget=ours", "acme/widget=theirs"), ("ours", "acme/widget=higher")])
+    def test_command_repeats_the_choices_for_other_providers(self, project: Project, choices) -> None:
+        project.publish("new", "newest", "old gadget", "new gadget")
+        gadgets = (project.releases[name] for name in ("old gadget", "new gadget"))
+        old_gadget, new_gadget = (render_entry(gadget, list_hashes(gadget, LOCKED)) for gadget in gadgets)
+        configuration = render_configuration({"acme/widget": "", "acme/gadget": ""})
+        ours, theirs = project.render("new") + old_gadget, project.render("newest") + new_gadget
+        base = {POLICY: deny_versions("2.0.0"), "main.tf": configuration}
+        start_merge(project, base=base, ours={LOCK_FILE: ours}, theirs={LOCK_FILE: theirs})
+        takes = (f"--take={choice}" for choice in choices)
+        (command,) = list_commands(project.run("resolve", "--platform=auto", *takes, expected=1).out, "resolve")
+        project.run(*command)
+        versions = r'version *= "(.*)"'
+        assert sorted(re.findall(versions, project.lock_file.read_text())) == sorted(re.findall(versions, ours))
 
     def test_other_version_is_named_after_a_refused_choice(self, project: Project) -> None:
         project.publish("new", "newest")
         self.refuse(project, deny_versions("2.0.0"), ours=project.render("new"), theirs=project.render("newest"))
         output = project.run("resolve", "--platform=auto", "--take=theirs", expected=1).out
-        assert list_takes(find_hint(output, "fix-refused")) == [f"{ADDRESS}=1.1.0"]
+        assert list_takes(find_hint(output, "fix-refused")) == ["theirs", f"{ADDRESS}=1.1.0"]
 
 
 class TestNewPublisher:
