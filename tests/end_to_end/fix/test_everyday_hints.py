@@ -131,7 +131,7 @@ class TestRefusedMerge:
         start_merge(project, base={}, ours=ours, theirs=theirs)
         output = project.lockwarden.run("resolve", "--write", folder=project.directory, expected=3).out
         hint = find_hint(output, "fix-incomplete")
-        assert hint.index("mirror") < hint.index("older") < hint.index("--take")
+        assert hint.index("mirror") < hint.index("in-house") < hint.index("older") < hint.index("--take")
         assert "--with-origin" not in hint
 
         project.publish("new", "newest", mirrored=["new", "newest"])
