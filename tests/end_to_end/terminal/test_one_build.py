@@ -153,6 +153,7 @@ def test_search_downloads_one_release(compared_mirror):
         mirror.downloading_hosts.clear()
         await search(d, mirror.source)
         assert mirror.downloads == (0, len(PLATFORMS))
+        mirror.downloading_hosts.clear()
         await press(d, "enter")
         assert mirror.downloads == (0, 2 * len(PLATFORMS))
 
@@ -190,6 +191,22 @@ def test_build_that_was_uploaded_after_the_search_is_not_called_absent(compared_
         await press(d, "enter")
         assert len(d.screen.compared.unselected) > 0
         assert ABSENT not in d.prose
+
+    open_review(mirror, scenario, *ROOTS)
+
+
+def test_archive_that_was_overwritten_after_the_search_is_not_called_identical(compared_mirror):
+    mirror = compared_mirror
+    build = build_package(NAME, OLD, LINUX, "patched")
+    create_roots(mirror, build.h1)
+
+    async def scenario(d):
+        await search(d, mirror.source)
+        assert ABSENT in d.prose
+        mirror.overwritten = {mirror.packages[OLD][LINUX].archive: build.archive}
+        await press(d, "enter")
+        identical = [package for package in d.screen.compared.packages if package.status is MirrorStatus.IDENTICAL]
+        assert len(identical) == 2 * len(PLATFORMS) - 1
 
     open_review(mirror, scenario, *ROOTS)
 

@@ -72,6 +72,8 @@ class ComparedMirror:
     """The mirror's response to every request, if it is down."""
     absent: bytes | None = None
     """An archive that the mirror lists, but does not serve."""
+    overwritten: dict = field(default_factory=dict)
+    """The archive that the mirror serves in place of each of these, without updating its listing."""
     served: World | None = None
     downloading_hosts: list = field(default_factory=list)
 
@@ -120,6 +122,8 @@ class ComparedMirror:
         response = self.served.respond(host, path)
         if host == OCI_HOST and response.body == self.absent:
             return Response.from_status(404)
+        if host == OCI_HOST and response.body in self.overwritten:
+            response = Response(body=self.overwritten[response.body])
         if response.body.startswith(b"PK") and "range" not in headers:
             self.downloading_hosts.append(host)
         return response
