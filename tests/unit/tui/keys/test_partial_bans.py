@@ -42,7 +42,9 @@ def test_row_and_details_agree_with_the_keys_command(fingerprint: str, versions:
     (standing,) = list_key_standings([review], use)
     assert (standing.kind is KeyKind.DENIED) is is_denied
     assert render_key_row(use, scopes, 100).plain.endswith("denied") is is_denied
-    assert (f"acme/widget: {standing.text}" in render_key_detail(use, [], scopes, 200).plain) is is_denied
+    details = render_key_detail(use, [], scopes, 200).plain
+    assert (f"acme/widget: {standing.text}" in details) is is_denied
+    assert "confirm the key change" not in details
 
 
 @pytest.mark.parametrize(("versions", "is_denied"), [(">= 2.0.0", True), ("< 2.0.0", False)])
