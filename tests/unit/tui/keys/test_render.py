@@ -198,6 +198,15 @@ def test_unpinned_signing_key_is_distrusted() -> None:
     assert is_distrusted(POLICY, KeyUse(key=stranger, signings=(signs,)))
 
 
+def test_key_change_is_reported_if_only_one_provider_and_one_policy_have_a_pin() -> None:
+    pinned = signing(signing_fingerprint=NAMESAKE)
+    unpinned = replace(pinned, address=replace(KILN.address, namespace="other"))
+    use = KeyUse(key=key(NAMESAKE), signings=(unpinned, pinned))
+    scopes = [PolicyScope(NO_POLICY, use), PolicyScope(POLICY, use)]
+
+    assert "confirm the key change" in render_key_detail(use, [], scopes, 100).plain
+
+
 def test_unpinned_key_that_did_not_sign_is_not_flagged() -> None:
     stranger, offered = key(NAMESAKE), signing(SignatureState.UNKNOWN_ISSUER, signing_fingerprint="")
     text = detail_text(stranger, offered, policy=POLICY)
