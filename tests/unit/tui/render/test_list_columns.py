@@ -150,6 +150,13 @@ def test_roots_have_their_counts_in_one_column():
     ]
 
 
+def test_count_takes_no_room_from_the_name_of_a_root():
+    names = [f"live/{stage}/eu-west-1/eks-cluster" for stage in ("production", "staging")]
+    roots = dict.fromkeys(names, Root(entry(AWS[-1]), entry(AWS[-1])))
+    rows = read_list(roots, BESIDE_AT_120, by_root=True)
+    assert sorted(row.split()[1] for row in rows) == names
+
+
 def test_rows_keep_their_height_when_they_pass():
     running, finished = build_view(open_roots(NO_CHANGE, AUDITS)), build_view(audit_roots(NO_CHANGE, AUDITS))
     for width in range(26, 120):
