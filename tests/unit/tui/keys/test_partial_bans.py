@@ -12,11 +12,13 @@ from lockwarden.tui.keys.rotation import render_rotation
 SUBKEY = "C3" * 20
 
 
-def review_with_ban(fingerprint: str, versions: str):
+def review_with_ban(fingerprint: str, versions: str, *, pin: str = ""):
     scope = ""
     if versions:
         scope = f'providers = ["acme/widget"]\nversions = "{versions}"\n'
     policy = f'deny {{\nsigning_key = "{fingerprint}"\n{scope}reason = "leaked"\n}}\n'
+    if pin:
+        policy += f'signing_key "{pin}" {{\nowner = "Acme"\nproviders = ["acme/widget"]\n}}\n'
     root = Root(entry(OTHERS[0]) + entry(ROTATED), entry(OLD), policy=policy.encode())
     return audit_roots({"a": root}).session.review
 
@@ -54,3 +56,9 @@ def test_rotation_and_order_show_a_ban_of_the_locked_version(versions: str, is_d
     (policy,) = (line.plain for line in table if line.plain.startswith("Policy"))
     assert policy.endswith("denied") is is_denied
     assert collect_key_items([review])[NEW_KEY.fingerprint].is_distrusted is is_denied
+
+
+def test_ban_of_the_locked_version_does_not_hide_a_key_change() -> None:
+    review = review_with_ban(NEW_KEY.fingerprint, ">= 2.0.0", pin="D4" * 20)
+    item = collect_key_items([review])[NEW_KEY.fingerprint]
+    assert "confirm the key change" in render_key_detail(item.use, [], item.scopes, 200).plain
