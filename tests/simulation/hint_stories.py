@@ -38,6 +38,16 @@ _STORIES = (
         ],
     ),
     Story(
+        "lock passes once the branch has the approval that main has",
+        promise=4,
+        setup=SetUp(source="directory and origin"),
+        steps=[
+            Step("planted hash", is_merged=False),
+            Step("mirror's own build approved"),
+            Step("lock", branch="is rebased", behind=2),
+        ],
+    ),
+    Story(
         "main deletes the root that a hint names",
         promise=4,
         setup=SetUp(policy="nested policies", layout="shared module"),

@@ -49,7 +49,8 @@ class Team:
     recoveries: list[Callable[[], None]] = field(default_factory=list)
     """They end an outage or an attack, after the next pull request."""
     is_attacked: bool = False
-    last_fix: Sequence[str] = ()
+    last_write_command: Sequence[str] = ()
+    """The command that the engineer repeats when a hint says to try again."""
     root_names: set[str] = field(default_factory=set)
     """The names that new roots have had. None is used twice."""
     pull_requests: int = 0
