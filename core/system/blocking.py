@@ -1,12 +1,27 @@
-"""Run blocking functions in threads, waiting on cancellation until they release their files."""
+"""Call blocking functions from coroutines, and coroutines from blocking code."""
 
 import asyncio
 import contextlib
 import threading
-from collections.abc import Callable
-from typing import TypeVar
+from collections.abc import Callable, Coroutine
+from typing import Any, TypeVar
 
 _T = TypeVar("_T")
+
+
+def run_coroutine(coroutine: Coroutine[Any, Any, _T]) -> _T:
+    """Run a coroutine in a new event loop, and return its result.
+
+    Early releases of Python 3.11 and 3.12 build the `repr` of the main task's result when `asyncio.run` restores the
+    SIGINT handler. For 200 roots that takes ten seconds, so the task must not return the result.
+    """
+    results: list[_T] = []
+
+    async def keep_result() -> None:
+        results.append(await coroutine)
+
+    asyncio.run(keep_result())
+    return results[0]
 
 
 async def run_in_thread(
