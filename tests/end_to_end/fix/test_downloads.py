@@ -296,3 +296,4 @@ def test_warm_cache_is_used_although_it_cannot_be_written(project: Project, monk
     access = os.access
     monkeypatch.setattr("os.access", lambda path, mode: mode != os.W_OK and access(path, mode))  # Root ignores modes.
     assert count_downloads(project, "check") == 0
+    assert "read-only" in project.check().err
