@@ -39,8 +39,3 @@ def compute_once_per_run(directory: Path, key: Hashable, compute: Callable[[], _
     if key not in results:
         results[key] = compute()
     return cast("_T", results[key])
-
-
-def get_directories_without_symlinks(root: Path) -> set[bytes]:
-    """Return the run's set of the repository paths in which a search has seen no symlink. The search adds to it."""
-    return compute_once_per_run(root, get_directories_without_symlinks, set)

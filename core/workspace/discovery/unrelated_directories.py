@@ -7,13 +7,14 @@ The lists omit an ignored directory or a clone that has replaced a tracked file.
 """
 
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.repository import Repository
+from lockwarden.core.git.survey import survey_directory
 from lockwarden.core.git.tracked_files import collect_directories
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.shared_reads import SharedReads
@@ -26,17 +27,23 @@ _CONFIGURATION_SUFFIXES: Final = (b".hcl", b".tf", b".tofu", b".hcl.json", b".tf
 """Must cover every name that `may_define_root` accepts."""
 
 
-def skip_unrelated_directories(reads: SharedReads, environ: Mapping[str, str], within: str = ".") -> None:
-    """If Git fails, nothing is skipped, and the step that needs Git reports the error."""
+def skip_unrelated_directories(reads: SharedReads, environ: Mapping[str, str], searched: Sequence[str] = ()) -> None:
+    """If Git fails, nothing is skipped, and the step that needs Git reports the error.
+
+    `searched` are the directories of a recursive search, which must report each directory that it cannot read.
+    """
+    unreadable = [path for top in searched for path in survey_directory(Path(top)).unreadable]
+    within = next(iter(searched), ".")
     with suppress(GitError, ToolError):
         if repository := open_repositories(environ, reads).find(Path(within, LOCK_FILE_NAME)):
-            reads.unrelated_directories = frozenset(_iter_unrelated(repository))
+            reads.unrelated_directories = frozenset(_iter_unrelated(repository, unreadable))
 
 
-def _iter_unrelated(repository: Repository) -> Iterator[str]:
+def _iter_unrelated(repository: Repository, unreadable: Iterable[Path]) -> Iterator[str]:
     paths = ChangedPaths(repository, [])
+    may_hide_root = (os.fsencode(os.path.realpath(path).removeprefix(repository.root_prefix)) for path in unreadable)
     # The slash includes the path itself, which may be a directory.
-    relevant = collect_directories(path + b"/" for path in _iter_relevant_paths(paths))
+    relevant = collect_directories(path + b"/" for path in (*_iter_relevant_paths(paths), *may_hide_root))
     # On macOS, Git's `App` and `app` are one directory.
     folded = {fold_name(os.fsdecode(directory)) for directory in relevant}
     folded.add("")  # The search starts at the top.

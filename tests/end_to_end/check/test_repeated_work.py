@@ -1,8 +1,10 @@
 """Work on shared files does not grow with the repository, and no run uses what another has read."""
 
 import asyncio
+import errno
 import os
 import pkgutil
+import signal
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -18,10 +20,12 @@ from builders.versioned_releases import LOCK_FILE
 from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_codes, require_widget
 from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, MAIN, POLICY, Team
 
+from lockwarden import api
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.repository import open_repository
 from lockwarden.core.git.sharing import share_git_results
 from lockwarden.core.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.system.shared_reads import SharedReads
 from lockwarden.tui.state.ports import LoadRequest
 
@@ -348,3 +352,38 @@ def test_affected_only_finds_a_root_among_untracked_files(two_roots: Team) -> No
     project.write({"scratch/a.js": "", "scratch/new/main.tf": require_widget("1.1.0")})
     project.write({f"scratch/new/{LOCK_FILE}": project.render("old")})
     assert list_codes(two_roots.run("check", "-r", "--affected-only", expected=1).out) == ["version-not-allowed"]
+
+
+@pytest.mark.parametrize("searched", [".", "scratch"])
+def test_affected_only_reports_an_unreadable_directory_among_untracked_files(
+    two_roots: Team, searched: str, monkeypatch
+) -> None:
+    project = two_roots.project
+    project.write({"scratch/deep/a.js": "", f"scratch/new/{LOCK_FILE}": project.render("old")})
+    (project.directory / "scratch/deep/closed").mkdir()
+    scandir = os.scandir
+
+    def refuse_closed(path):
+        if str(path).endswith("closed"):
+            raise PermissionError(errno.EACCES, "Permission denied")
+        return scandir(path)
+
+    monkeypatch.setattr("os.scandir", refuse_closed)  # Root ignores modes.
+    result = two_roots.run("check", "-r", "--affected-only", searched, expected=2)
+    assert "scratch/deep/closed" in result.out + result.err
+
+
+def test_api_does_not_format_its_result(two_roots: Team, monkeypatch) -> None:
+    """`asyncio.run` does that in early releases of Python 3.11 and 3.12, if Ctrl+C has its default handler."""
+    for name, value in two_roots.project.lockwarden.environment.items():
+        monkeypatch.setenv(name, value)
+    monkeypatch.chdir(two_roots.project.directory)
+    previous = signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        with patch.object(ProviderReview, "__repr__", return_value="") as formats:
+            assert api.check(".").exit_code == 0
+            api.fix(".")
+            api.add_hashes(".")
+    finally:
+        signal.signal(signal.SIGINT, previous)
+    assert not formats.called
