@@ -110,14 +110,16 @@ def _find_misses(policy: Policy, address: ProviderAddress) -> Iterator[Problem]:
             yield problem
 
     # In a `deny` block such a pattern matches both default registries, but no private one.
+    misses = [(item, missed) for item in policy.denials if (missed := _find_hostless_match(item.providers, address))]
+    if not misses:
+        return
     applied_denials = {
         (denial.versions, denial.signing_key) for denial in policy.denials if denial.covers_provider(address)
     }
-    for denial in policy.denials:
-        missed = _find_hostless_match(denial.providers, address)
+    for denial, missed in misses:
         is_excepted = any(pattern.matches(address) for pattern in denial.exceptions)
         is_covered = (denial.versions, denial.signing_key) in applied_denials
-        if missed and not is_excepted and not is_covered:
+        if not is_excepted and not is_covered:
             yield _report_miss(denial.rule, missed, address, meaning="only the Terraform and OpenTofu registries")
 
 

@@ -38,7 +38,11 @@ from lockwarden.core.values.hashes import Hash
 
 def build_rows(audit_result: Audit, *locked: Hash) -> tuple[HashRow, ...]:
     return build_hash_rows(
-        {hash_: line for line, hash_ in enumerate(locked, start=7)}, Evidence(audit_result, frozenset({LINUX})), {}
+        {hash_: line for line, hash_ in enumerate(locked, start=7)},
+        Evidence(audit_result, frozenset({LINUX})),
+        {},
+        (),
+        {},
     )
 
 
