@@ -23,10 +23,11 @@ from lockwarden.core.policy.inherited_bans import add_bans, inherit_enclosing_ba
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.review.model.applied_rules import Rules
 from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.system.shared_reads import SharedReads
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import GitError, PolicyError
 from lockwarden.core.values.shell_words import quote_word
-from lockwarden.core.workspace.files.approvals_files import load_approvals, load_local_approvals
+from lockwarden.core.workspace.files.approvals_files import LoadedApprovals, load_approvals, load_local_approvals
 from lockwarden.core.workspace.files.disk_tree import DiskTree
 from lockwarden.core.workspace.files.effective_approvals import evaluate_approvals
 from lockwarden.core.workspace.files.policy_files import (
@@ -70,6 +71,7 @@ class RuleLoader(Struct, frozen=True, kw_only=True):
     automatic_base: AutomaticBase | None
     is_tracked: Callable[[Path], bool]
     caches: RuleCaches
+    reads: SharedReads
 
     @property
     def explicit_policy(self) -> ExplicitPolicy | None:
@@ -273,9 +275,14 @@ class RuleLoader(Struct, frozen=True, kw_only=True):
         return StoredRules(
             policy_file=policy_file,
             policy=self.caches.policies.load(found),
-            approvals=load_local_approvals(path, root=root),
+            approvals=self._load_approvals(path, root),
             problems=tuple(map(_report_skipped, found.skipped)),
         )
+
+    def _load_approvals(self, path: Path, root: Path | None) -> LoadedApprovals:
+        """All roots of a repository have the same file, which can have thousands of records."""
+        key = LoadedApprovals, root or path
+        return self.reads.read_once(key, partial(load_local_approvals, path, root=root))
 
     def _is_outside_change(self, policy: Path) -> bool:
         """A pull request supplies only what it commits. A step of its job may have downloaded a central policy."""

@@ -62,12 +62,8 @@ def _iter_roots(provider: ProviderReview, review: Review) -> Iterator[tuple[froz
 
 def _list_approvals(package: PackageFacts, provider: ProviderReview, rules: ReviewContext) -> list[Approval]:
     """Return the approvals for the package's release and platform. An expired one still names the earlier build."""
-    release, platforms = (provider.address, provider.entry.version), frozenset({package.platform})
-    return [
-        approval
-        for approval in (rules.proposed or rules).approvals.records
-        if (approval.address, approval.version) == release and approval.matches_platforms(platforms)
-    ]
+    approvals = (rules.proposed or rules).approvals.list_for(provider.address, provider.entry.version)
+    return [approval for approval in approvals if approval.matches_platforms(frozenset({package.platform}))]
 
 
 def _find_gate_refusal(

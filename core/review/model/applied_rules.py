@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
+
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import NO_APPROVALS, Approvals, DocumentVerdict
+from lockwarden.core.approvals.model import MAX_CACHED_VERSIONS, NO_APPROVALS, Approvals, DocumentVerdict
 from lockwarden.core.policy.model import NO_POLICY, Policy
 
 
@@ -61,11 +63,16 @@ class Rules(Struct, frozen=True, kw_only=True):
 
     def without_revoked_approvals(self) -> Rules:
         """Drop the approvals that the working tree no longer has, as when the other side of a merge deleted them."""
-        remaining = (*self.editable_approvals.records, *self.parent_approvals.records)
-        kept = {(item.address, item.version, hash_) for item in remaining for hash_ in item.hashes}
-        records = []
-        for record in self.approvals.records:
-            is_kept = all((record.address, record.version, hash_) in kept for hash_ in record.hashes)
-            if is_kept:
-                records.append(record)
-        return replace(self, approvals=replace(self.approvals, records=tuple(records)))
+        return replace(self, approvals=_keep_remaining(self.approvals, self.editable_approvals, self.parent_approvals))
+
+
+@lru_cache(maxsize=MAX_CACHED_VERSIONS)  # With a copy, each root would build its own index of the records.
+def _keep_remaining(approvals: Approvals, *remaining: Approvals) -> Approvals:
+    """Keep the records of which every hash is still approved in one of the `remaining` files."""
+    kept = {(item.address, item.version, hash_) for file in remaining for item in file.records for hash_ in item.hashes}
+    records = []
+    for record in approvals.records:
+        is_kept = all((record.address, record.version, hash_) in kept for hash_ in record.hashes)
+        if is_kept:
+            records.append(record)
+    return replace(approvals, records=tuple(records))

@@ -54,9 +54,8 @@ def _iter_review_signings(review: Review) -> Iterator[OtherSigning]:
 def _iter_approval_signings(entry: LockedProvider, context: ReviewContext) -> Iterator[OtherSigning]:
     """Yield accepted signatures on the entry's approvals. Rejected ones are reported as problems."""
     by_signature: defaultdict[tuple[str, ApprovalSignature], set[Hash]] = defaultdict(set)
-    for record in context.approvals.records:
-        matches = (record.address, record.version) == (entry.address, entry.version)
-        if matches and record.signature is not None and record.is_valid_on(context.today):
+    for record in context.approvals.list_for(entry.address, entry.version):
+        if record.signature is not None and record.is_valid_on(context.today):
             by_signature[record.path, record.signature].update(record.hashes)
     for (path, signature), hashes in by_signature.items():
         verified = SeenSignature(

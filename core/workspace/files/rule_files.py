@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Iterable, Mapping
+from functools import cached_property
 from pathlib import Path
 from typing import Final, Protocol
 
@@ -57,7 +58,7 @@ class RuleTree(Protocol):
         """Return a key or another file that a policy names. Raises InputError."""
 
 
-class RuleFile(Struct, frozen=True, kw_only=True):
+class RuleFile(Struct, frozen=True, kw_only=True, dict=True):
     """A policy, an approvals file or a signature."""
 
     tree: RuleTree
@@ -73,9 +74,13 @@ class RuleFile(Struct, frozen=True, kw_only=True):
     revision_suffix: str = ""
     """Follows `name` in messages, to tell a committed version from the one on disk."""
 
-    @property
+    @cached_property
     def version(self) -> FileVersion:
         return self.path, convert_crlf_to_lf(self.data)
+
+    @cached_property
+    def _digest(self) -> str:
+        return hashlib.sha256(self.data).hexdigest()
 
     def require_readable(self) -> RuleFile:
         if self.error is not None:
@@ -86,7 +91,7 @@ class RuleFile(Struct, frozen=True, kw_only=True):
         origin = self.tree.origin
         return ContextFile(
             path=self.name,
-            digest=hashlib.sha256(self.data).hexdigest(),
+            digest=self._digest,
             commit=origin.commit,
             revision=origin.revision,
             merge_base_with=origin.merge_base_with,
