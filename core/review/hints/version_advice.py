@@ -40,15 +40,19 @@ def explain_missing_version(audit: Audit, context: ReviewContext) -> str:
     results = hiding or audit.source_answers
     if any(result.versions is None for result in results):
         return ""
-    listed = {version for result in results for version, _ in result.versions or ()}
-    available = {version for version in listed if not context.policy.find_denial(audit.address, version)}
-    if select_allowed(constraints, available):
+    listed = [version for result in results for version, _ in result.versions or ()]
+
+    def is_available(version: Version) -> bool:
+        return not context.policy.find_denial(audit.address, version)
+
+    if any(map(is_available, select_allowed(constraints, listed))):
         return ""
     if hiding and not is_contradictory(constraints):
         return suggest_unhiding(audit.address, [result.source.location for result in hiding])
     # A mirror may only be out of date. `fix` finds out, and says how to update it.
     if audit.origin is None:
         return ""
+    available = set(filter(is_available, listed))
     edit = suggest_lifting_pins(audit.address, audit.version, available, context.hints.constraints)
     return join_sentences(explain_conflict(constraints, available), edit)
 
