@@ -231,8 +231,10 @@ class GitHistory(Struct, frozen=True, kw_only=True):
         if (side := replace(self, base=base).load_committed_side(lock_file)) is None:
             return None
         baseline = self.find_baselines(path, base)[-1]
-        # An unreadable file is compared with its last readable version. A merge has further sides.
-        return baseline, (replace(side, unreadable=""), *self.load_sides(baseline, lock_file)[1:])
+        is_merge = len(baseline.sides) > 1
+        further_sides = self.load_sides(baseline, lock_file)[1:] if is_merge else ()
+        # An unreadable file is compared with its last readable version.
+        return baseline, (replace(side, unreadable=""), *further_sides)
 
     def list_accepted_releases(
         self, address: ProviderAddress, path: Path, context: ReviewContext

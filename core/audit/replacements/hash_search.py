@@ -87,7 +87,7 @@ class RecordSearch:
 
     async def _search(self, wanted: frozenset[Hash], choice: PlatformChoice) -> None:
         """Download this release's packages until they match the hashes. Each hash is searched for only once."""
-        served = ServedRelease(self._new.audit, self.evidence.further_audits)
+        served = self.evidence.combine_with(self._new.audit)
         hashes = wanted - served.hashes - self.evidence.searched
         if not hashes or served.is_fully_downloaded:
             return
@@ -99,7 +99,7 @@ class RecordSearch:
 
     def _find_doubted_hashes(self, threshold: Answer = Answer.UNKNOWN) -> frozenset[Hash]:
         """Return the record's leftover hashes, or nothing once the record no longer contradicts a new package."""
-        served = ServedRelease(self._new.audit, self.evidence.further_audits)
+        served = self.evidence.combine_with(self._new.audit)
         comparison = RecordComparison(self._record, self._new, self.evidence, served)
         if comparison.judge_all() >= threshold:
             return comparison.leftovers
@@ -121,7 +121,7 @@ class RecordSearch:
 
     def _accept_claims(self, claims: Iterable[LockedProvider]) -> None:
         """Old versions are often deleted from a mirror. Their entries are then all that is known about them."""
-        served = ServedRelease(self._new.audit, self.evidence.further_audits)
+        served = self.evidence.combine_with(self._new.audit)
         for entry in claims:
             hashes = select_package_hashes(entry)
             # A newer version that no source has is a typing error, and so is one with this release's packages.

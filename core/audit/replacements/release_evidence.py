@@ -25,7 +25,6 @@ from lockwarden.core.review.replacements.model import (
     select_package_hashes,
 )
 from lockwarden.core.review.replacements.rules import compare_records
-from lockwarden.core.review.replacements.served import ServedRelease
 from lockwarden.core.review.review import Review, SelectPackages
 from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import InputError
@@ -126,7 +125,7 @@ class EvidenceCollector:
         question = new.identity
         if question in release.answered:
             return []
-        served = ServedRelease(new.audit, release.evidence.further_audits)
+        served = release.evidence.combine_with(new.audit)
         for comparison in compare_records(new, release.evidence, served):
             # A root that locks both the old and the new package seems to agree, until its history is read.
             disagrees = (

@@ -1,5 +1,6 @@
 """Identify the platforms of an entry whose version is being replaced, without downloading its packages."""
 
+from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -7,9 +8,9 @@ from lockwarden.core.values import Platform
 from lockwarden.core.values.hashes import H1
 
 
-def has_only_origin(provider: ProviderReview) -> bool:
+def has_only_origin(audit: Audit | None) -> bool:
     """Return whether the origin registry is the release's only source."""
-    results = provider.audit.source_answers if provider.audit else ()
+    results = audit.source_answers if audit else ()
     return [result.source.is_origin for result in results] == [True]
 
 
@@ -19,7 +20,7 @@ def infer_h1_platforms(provider: ProviderReview) -> frozenset[Platform] | None:
     This confirms no hash. The hashes are about to be discarded, so it is enough that nothing suggests tampering.
     """
     # Only a download shows whether a mirror has swapped a package.
-    if provider.audit is None or not has_only_origin(provider) or provider.has_failed:
+    if provider.audit is None or not has_only_origin(provider.audit) or provider.has_failed:
         return None
     locked = [row for row in provider.rows if row.locked]
     archives = [row for row in locked if row.hash.scheme != H1]
@@ -54,6 +55,7 @@ def find_outgoing_h1_platforms(provider: ProviderReview) -> frozenset[Platform]:
 
 def count_unknown_h1(provider: ProviderReview) -> int:
     """Count the locked `h1` hashes that match no known platform, for example those of a withdrawn version."""
-    if infer_h1_platforms(provider) is not None:
-        return 0
-    return sum(row.locked and row.hash.scheme == H1 and not row.platforms for row in provider.rows)
+    unmatched = sum(row.locked and not row.platforms and row.hash.scheme == H1 for row in provider.rows)
+    if unmatched and infer_h1_platforms(provider) is None:
+        return unmatched
+    return 0

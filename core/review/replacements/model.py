@@ -2,7 +2,7 @@
 
 from collections.abc import Hashable, Iterable
 from enum import IntEnum, auto
-from functools import cached_property
+from functools import cached_property, lru_cache
 from typing import Self
 
 from msgspec import Struct
@@ -12,6 +12,7 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.replacements.served import ServedRelease
 from lockwarden.core.review.verdicts.manifests import is_manifest_hash
 from lockwarden.core.values import Hash
 
@@ -31,7 +32,7 @@ class LockRecord(Struct, frozen=True, kw_only=True):
     """The lock file's policy and approvals. They are loaded only if the record disagrees with a package."""
 
 
-class ReleaseEvidence(Struct, frozen=True, kw_only=True):
+class ReleaseEvidence(Struct, frozen=True, kw_only=True, dict=True):
     """Everything known about a release, apart from its audit. It can contradict a package, but never confirm one."""
 
     records: tuple[LockRecord, ...]
@@ -56,6 +57,17 @@ class ReleaseEvidence(Struct, frozen=True, kw_only=True):
     def without_other_roots(cls, entry: LockedProvider, rules: ReviewContext) -> Self:
         """This is enough for a hint, but not for a write."""
         return cls(records=(), cached=tuple(state.hashes for state in rules.list_earlier_states(entry)))
+
+    def combine_with(self, audit: Audit) -> ServedRelease:
+        """Return the packages of the audit and of `further_audits`. The roots of a repository share the result."""
+        if id(audit) not in self._served:
+            self._served[id(audit)] = ServedRelease(audit, self.further_audits)
+        return self._served[id(audit)]
+
+    @cached_property
+    def _served(self) -> dict[int, ServedRelease]:
+        """Each keeps its audit alive, so that the `id` is not reused."""
+        return {}
 
 
 class NewPackages(Struct, frozen=True, kw_only=True, dict=True):
@@ -122,7 +134,12 @@ class Judgement(Struct, frozen=True):
 
 def select_package_hashes(entry: LockedProvider) -> frozenset[Hash]:
     """Return the entry's hashes that could match a package."""
-    return frozenset(hash_ for hash_ in entry.hash_set if hash_.usable and not is_manifest_hash(hash_))
+    return _select_package_hashes(entry.hash_set)
+
+
+@lru_cache(maxsize=1024)  # Most roots lock the same hashes.
+def _select_package_hashes(hashes: frozenset[Hash]) -> frozenset[Hash]:
+    return frozenset(hash_ for hash_ in hashes if hash_.usable and not is_manifest_hash(hash_))
 
 
 def find_unmatched_hashes(old: ProviderReview, rules: ReviewContext) -> frozenset[Hash]:
@@ -137,4 +154,6 @@ def find_unmatched_hashes(old: ProviderReview, rules: ReviewContext) -> frozense
                 harmless |= package.hashes
 
     rows = (row for row in old.rows if row.hash not in harmless and not is_manifest_hash(row.hash))
-    return frozenset(row.hash for row in rows if rules.find_approval(old.entry, row.hash, row.platforms) is None)
+    if rules.approvals.list_for(old.address, old.entry.version):
+        rows = (row for row in rows if rules.find_approval(old.entry, row.hash, row.platforms) is None)
+    return frozenset(row.hash for row in rows)

@@ -34,7 +34,8 @@ class ExemptRoots(Struct, frozen=True, kw_only=True):
             valid = (rule for rule in rules if rule.is_valid_on(today))
             return [rule for rule in valid if rule.covers(ProblemCode.CHANGE_NEW_SIGNER, [address])]
 
-        top, own = baseline.repository.root, select(rule for layer in policy.layers for rule in layer.ignores)
+        top = baseline.repository.root
+        own = select(rule for layer in policy.layers for rule in layer.ignores)
         own_rules = [rule for rule in own if rule.paths]
         # A policy that accepts any signer everywhere has no stricter root to protect.
         if any(not rule.paths for rule in own):
@@ -65,7 +66,9 @@ def _read_ignores(baseline: Baseline, commit: str) -> IgnoresByDirectory:
     if all(path.parent == top for path in paths):
         return {}
     blobs = read_all_small_blobs(git, list(paths.values()), operation="read the other roots' policies")
-    return {path.parent: _parse_ignores(blobs.get(id_, b""), path) for path, id_ in paths.items()}
+    ignores = {path.parent: _parse_ignores(blobs.get(id_, b""), path) for path, id_ in paths.items()}
+    # Each new entry goes through the result, and most repositories exempt no root.
+    return ignores if any(ignores.values()) else {}
 
 
 def _parse_ignores(data: bytes, path: Path) -> Sequence[IgnoreRule]:

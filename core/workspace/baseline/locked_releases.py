@@ -112,12 +112,10 @@ def list_locked_releases(
         if commit not in baseline.locked_releases:
             baseline.locked_releases[commit] = _read_locked_releases(baseline, commit)
         exempt = ExemptRoots.find(address, baseline, commit, policy, today)
-        for version, by_path in baseline.locked_releases[commit].get(str(address), {}).items():
-            # Every root asks this about every other root, and few repositories exempt any.
-            if not exempt:
-                texts[version].update(by_path.values())
-            elif found := {text for path, text in by_path.items() if not exempt.includes(path)}:
-                texts[version].update(found)
+        for version, paths_by_text in baseline.locked_releases[commit].get(str(address), {}).items():
+            for text, paths in paths_by_text.items():
+                if not all(map(exempt.includes, paths)):
+                    texts[version].add(text)
     return {version: _build_distinct_entries(address, version, frozenset(found)) for version, found in texts.items()}
 
 
@@ -133,7 +131,12 @@ def _build_distinct_entries(
 
 def _keep_zh(entry: LockedProvider) -> LockedProvider:
     """Drop what the rule does not read, so that roots with the same releases can share one result."""
-    return _build_entry(entry.address, entry.version, (hash_ for hash_ in entry.hash_set if hash_.scheme == ZH))
+    return _build_zh_entry(entry.address, entry.version, entry.hash_set)
+
+
+@lru_cache(maxsize=256)
+def _build_zh_entry(address: ProviderAddress, version: Version, hashes: frozenset[Hash]) -> LockedProvider:
+    return _build_entry(address, version, (hash_ for hash_ in hashes if hash_.scheme == ZH))
 
 
 def _build_entry(address: ProviderAddress, version: Version, hashes: Iterable[Hash]) -> LockedProvider:
@@ -147,13 +150,14 @@ def _read_locked_releases(baseline: Baseline, commit: str) -> LockedReleases:
     blobs = read_all_small_blobs(git, [file.id for file in files], operation="read the other lock files")
     # A conflict that was committed by mistake has accepted neither side.
     entries = {id_: _ENTRY.findall(data) for id_, data in blobs.items() if _CONFLICT_MARKER not in data}
-    found: defaultdict[tuple[bytes, bytes], dict[str, bytes]] = defaultdict(dict)
+    found: defaultdict[tuple[bytes, bytes], dict[bytes, list[str]]] = defaultdict(dict)
     for file in files:
-        for address, version, text in entries.get(file.id, ()):
-            found[address, version][os.fsdecode(file.path)] = text
+        texts = {(address, version): text for address, version, text in entries.get(file.id, ())}
+        for release, text in texts.items():
+            found[release].setdefault(text, []).append(os.fsdecode(file.path))
 
-    releases: defaultdict[str, dict[Version, Mapping[str, bytes]]] = defaultdict(dict)
-    for (address, version), by_path in found.items():
+    releases: defaultdict[str, dict[Version, Mapping[bytes, Sequence[str]]]] = defaultdict(dict)
+    for (address, version), paths_by_text in found.items():
         with suppress(InvalidVersionError):
-            releases[address.decode(errors="replace")][Version.parse(version.decode(errors="replace"))] = by_path
+            releases[address.decode(errors="replace")][Version.parse(version.decode(errors="replace"))] = paths_by_text
     return releases

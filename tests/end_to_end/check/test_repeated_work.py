@@ -83,6 +83,11 @@ def lock_all(team: Team, release: str) -> None:
         (root / LOCK_FILE).write_text(team.project.render(release))
 
 
+def unlock_units(team: Team) -> None:
+    for lock_file in team.project.directory.glob(f"live/unit*/{LOCK_FILE}"):
+        lock_file.unlink()
+
+
 def prepare_command(team: Team, command: str) -> Callable[[], object]:
     if command == "upgrade":
         return lambda: team.run("upgrade", "widget", "-r")
@@ -100,6 +105,13 @@ def prepare_command(team: Team, command: str) -> Callable[[], object]:
         with pytest.raises(CalledProcessError):
             team.git("merge", MAIN)
         return lambda: team.run("resolve", "-r", "--write")
+    if command == "check after a bump":
+        team.project.write({"modules/app/main.tf": require_widget("1.1.0")})
+        return lambda: team.run("check", "-r", expected=1)
+    if command == "check without lock files":
+        unlock_units(team)
+        team.merge()
+        return lambda: team.run("check", "-r")
     lock_all(team, "new")
     team.project.write(sign_approvals(100))
     team.git("add", ".")
@@ -297,15 +309,65 @@ def test_git_is_not_started_for_each_root(project: Project, command: str) -> Non
     assert 0 < large <= small
 
 
+@pytest.mark.parametrize(
+    ("command", "target"),
+    [
+        ("check -r --base=HEAD", "workspace.files.approvals_files.locate_approvals"),
+        ("hook", "workspace.discovery.removed_lock_files._select_lock_files"),
+        ("upgrade", "review.replacements.served.Evidence"),
+        ("fill-mirror -r --output=../mirror", "sources.local.writing.MirroredProvider.update_indexes"),
+    ],
+    ids=["approvals", "the base's lock files", "served packages", "a mirror's indexes"],
+)
+def test_shared_result_is_not_built_for_each_root(project: Project, command: str, target: str) -> None:
+    small, large = count_at_two_sizes(project, command, f"lockwarden.core.{target}")
+    assert 0 < large <= small
+
+
+def test_header_is_not_read_for_each_root_without_a_lock_file(project: Project) -> None:
+    ban = f'deny {{\n  providers = ["{ADDRESS}"]\n  versions = "< 0.1.0"\n  reason = "REASON"\n}}\n'
+    target = "lockwarden.core.workspace.layout.file_trees.WorkingTree.read_client"
+    small, large = count_at_two_sizes(project, "check without lock files", target, ban)
+    assert 0 < large / 5 <= small / 2
+
+
+def test_hint_for_a_stale_root_is_planned_once(project: Project) -> None:
+    target = "lockwarden.core.review.hints.version_advice.explain_missing_version"
+    assert count_at_two_sizes(project, "check after a bump", target) == [4, 10]
+
+
+def test_sides_with_the_same_rules_are_evaluated_once(project: Project) -> None:
+    project.publish("old", "new", "newest")
+    run = prepare_command(create_repository(project, 2), "resolve")
+    entry = "lockwarden.core.review.evaluation.entry"
+    with spy_on(f"{entry}._evaluate_for_each_side") as merges, spy_on(f"{entry}._evaluate_with_policy") as evaluations:
+        run()
+    assert 0 < evaluations.call_count < 3 * merges.call_count
+
+
+def test_roots_of_a_merge_share_their_approvals(project: Project) -> None:
+    project.publish("old", "new", "newest")
+    run = prepare_command(create_repository(project, 2), "resolve")
+    with spy_on("lockwarden.core.review.evaluation.batch._identify_context") as evaluations:
+        run()
+    contexts = [call.args[1] for call in evaluations.call_args_list]
+    assert len({id(context.approvals) for context in contexts}) <= 2, "one for each policy"
+
+
+def test_upgrade_reviews_each_draft_of_an_entry_once(project: Project) -> None:
+    small, large = count_at_two_sizes(project, "upgrade", "lockwarden.core.review.evaluation.batch.adapt_to_root")
+    per_root = (large - small) / 6
+    assert per_root <= 6
+
+
 def test_signers_are_not_compared_root_by_root(two_roots: Team) -> None:
     baseline = "lockwarden.core.workspace.baseline"
     with (
         spy_on(f"{baseline}.locked_releases.list_locked_releases") as searches,
-        patch(f"{baseline}.exempt_roots.ExemptRoots.includes") as exemptions,
+        patch(f"{baseline}.exempt_roots.ExemptRoots.includes", return_value=False) as exemptions,
     ):
         two_roots.run("upgrade", "widget", "-r")
-    assert searches.called
-    assert not exemptions.called, "no policy exempts a root"
+    assert 0 < exemptions.call_count <= searches.call_count, "both roots have the same entry"
 
 
 def test_affected_only_does_not_search_untracked_directories_again(two_roots: Team) -> None:
