@@ -2,7 +2,8 @@
 
 PATH is a lock file, or a directory of roots.
 Each line of LOG has a key's name and the seconds from reading the key to the end of the next repaint.
-A line that starts with `freeze` has the seconds for which the event loop was blocked, after the files were loaded.
+A line that starts with `freeze` has the seconds for which the event loop was blocked, from the first frame on.
+The line that starts with `finished` has the monotonic clock's time when the last result was drawn.
 """
 
 from __future__ import annotations
@@ -17,10 +18,12 @@ from pathlib import Path
 from typing import Any, Final
 
 from msgspec.structs import replace
+from rich.console import RenderableType
 from textual import events
+from textual.screen import Screen
 
 from benchmarks.roots import LOCK_FILE
-from benchmarks.terminal import FREEZE
+from benchmarks.terminal import FINISHED, FREEZE
 from lockwarden.cli.interactive.review_setup import ReviewRun
 from lockwarden.cli.shared.process_tuning import tune_gc
 from lockwarden.core.audit.runtime import Runtime
@@ -44,6 +47,7 @@ from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.platforms import Platform
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.ports import Appearance, AuditGroup, GroupReport, ReviewSetup
+from lockwarden.tui.state.progress import Phase
 
 PROVIDERS: Final = 300
 HASHES: Final = 17
@@ -79,7 +83,7 @@ def write_repository(top: Path, *, is_upgraded: bool) -> None:
 
 
 class MeasuredApp(LockwardenApp):
-    """Logs the latency of each key press, and the longest freeze."""
+    """Logs the latency of each key press, the longest freeze and the end of the audit."""
 
     CSS_PATH = [  # noqa: RUF012
         Path(sys.modules[LockwardenApp.__module__].__file__ or "").with_name("app.tcss"),
@@ -92,19 +96,17 @@ class MeasuredApp(LockwardenApp):
         self._last_key_time = 0.0
         self._pressed: list[tuple[str, float]] = []
         """The keys that await a repaint, with the time at which each was read."""
-
-    def on_mount(self) -> None:
-        self.run_worker(self._measure_freezes)
+        self._has_drawn = False
+        self._has_finished = False
 
     async def _measure_freezes(self) -> None:
         """A key hits a freeze only by chance, but every freeze delays this task."""
         longest = 0.0
         while True:
-            is_loaded = self.audits.started_at is not None
             started = time.monotonic()
             await asyncio.sleep(_HEARTBEAT_SECONDS)
             delay = time.monotonic() - started - _HEARTBEAT_SECONDS
-            if is_loaded and delay > longest:
+            if delay > longest:
                 longest = delay
                 self._keys.write(f"{FREEZE} {delay:.6f}\n")
                 self._keys.flush()
@@ -117,9 +119,16 @@ class MeasuredApp(LockwardenApp):
             self._last_key_time = event.time
             self._pressed.append((event.key, event.time))
 
-    def _display(self, *arguments: Any) -> None:
-        super()._display(*arguments)
+    def _display(self, screen: Screen[Any], renderable: RenderableType | None) -> None:
+        super()._display(screen, renderable)
         now = time.monotonic()
+        is_drawn = renderable is not None and not self._batch_count
+        if is_drawn and not self._has_drawn:
+            self._has_drawn = True
+            self.run_worker(self._measure_freezes)
+        if is_drawn and not self._has_finished and self.files.progress.phase is Phase.FINISHED:
+            self._has_finished = True
+            self._keys.write(f"{FINISHED} {now:.6f}\n")
         self._keys.writelines(f"{key} {now - pressed:.6f}\n" for key, pressed in self._pressed)
         self._keys.flush()
         self._pressed.clear()

@@ -10,7 +10,7 @@ import struct
 import termios
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from fcntl import ioctl
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -34,7 +34,16 @@ class Latencies(NamedTuple):
     freezes: list[float]
 
 
+class UnattendedRun(NamedTuple):
+    """In seconds."""
+
+    duration: float
+    """From the program's start until the last result is drawn."""
+    freezes: list[float]
+
+
 FREEZE: Final = "freeze"
+FINISHED: Final = "finished"
 _FIRST_PROVIDER: Final = b"p0000"
 _ESCAPE: Final = b"\x1b"
 FILE_KEYS: Final = KeyScript(
@@ -68,31 +77,53 @@ def measure_time_to_text(command: Sequence[str], text: bytes, *, directory: Path
 
 def measure_key_presses(python: Path, file: Path, script: KeyScript, *, environ: Mapping[str, str]) -> Latencies:
     """Return the latencies during an audit."""
-    keys = file.parent / "keys.txt"
-    command = [str(python), "-m", "benchmarks.large_review", str(file), str(keys)]
-    root = Path(__file__).resolve().parent.parent
-    with open_terminal(command, root, environ) as terminal:
+    log = file.parent / "keys.txt"
+    with _open_large_review(python, file, log, environ) as terminal:
         wait_for(terminal, script.ready)
         for key in [*script.keys] * _ROUNDS:
-            _press(terminal, key, log=keys)
-    return _read_log(keys)
+            _press(terminal, key, log=log)
+    return _read_latencies(log)
 
 
-def _read_log(log: Path) -> Latencies:
-    latencies = Latencies([], [], [])
+def measure_unattended_run(python: Path, file: Path, *, environ: Mapping[str, str]) -> UnattendedRun:
+    """Wait for the end of the audit without pressing a key, because input delays the results."""
+    log = file.parent / "keys.txt"
+    start = time.monotonic()
+    with _open_large_review(python, file, log, environ) as terminal:
+        while (finished_at := dict(_read_log(log)).get(FINISHED)) is None:
+            if time.monotonic() > start + _TIMEOUT:
+                raise RunError(f"the audit did not finish within {_TIMEOUT:.0f} s")
+            read_for(terminal, _KEY_INTERVAL)
+        read_for(terminal, _KEY_INTERVAL)  # The freeze of the last redraw is logged after it.
+    return UnattendedRun(finished_at - start, _read_latencies(log).freezes)
+
+
+def _open_large_review(python: Path, file: Path, log: Path, environ: Mapping[str, str]) -> AbstractContextManager[int]:
+    log.write_bytes(b"")  # It may have the lines of an earlier run.
+    command = [str(python), "-m", "benchmarks.large_review", str(file), str(log)]
+    return open_terminal(command, Path(__file__).resolve().parent.parent, environ)
+
+
+def _read_log(log: Path) -> Iterator[tuple[str, float]]:
     for line in log.read_text(encoding="ascii").splitlines():
         name, seconds = line.split()
+        yield name, float(seconds)
+
+
+def _read_latencies(log: Path) -> Latencies:
+    latencies = Latencies([], [], [])
+    for name, seconds in _read_log(log):
         if name == FREEZE:
-            latencies.freezes.append(float(seconds))
+            latencies.freezes.append(seconds)
         elif name in _VIEW_KEYS:
-            latencies.view_keys.append(float(seconds))
-        else:
-            latencies.keys.append(float(seconds))
+            latencies.view_keys.append(seconds)
+        elif name != FINISHED:
+            latencies.keys.append(seconds)
     return latencies
 
 
 def _count_keys(log: Path) -> int:
-    latencies = _read_log(log)
+    latencies = _read_latencies(log)
     return len(latencies.keys) + len(latencies.view_keys)
 
 

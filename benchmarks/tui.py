@@ -1,4 +1,4 @@
-"""Measure how soon the TUI opens, and how fast it responds to keys during an audit."""
+"""Measure how soon the TUI opens and shows all results, and how fast it responds to keys during an audit."""
 
 import statistics
 from collections.abc import Callable, Iterator
@@ -9,17 +9,26 @@ from benchmarks.large_review import HASHES, PROVIDERS, ROOTS, build_lock_text, w
 from benchmarks.roots import COMMIT_ALL, LOCK_FILE
 from benchmarks.runner import Runner
 from benchmarks.table import Row, format_change
-from benchmarks.terminal import FILE_KEYS, REPOSITORY_KEYS, KeyScript, measure_key_presses, measure_startup
+from benchmarks.terminal import (
+    FILE_KEYS,
+    REPOSITORY_KEYS,
+    KeyScript,
+    measure_key_presses,
+    measure_startup,
+    measure_unattended_run,
+)
 
 
 class _Seconds(NamedTuple):
     opening: float
+    results: float
+    """From the start until all results are shown."""
     key: float
     """The median for keys within a view."""
     view_key: float
     """The median for keys that switch views."""
     freeze: float
-    """The longest time for which the event loop was blocked after the load."""
+    """The longest time for which the event loop was blocked, from the first frame on."""
 
 
 def measure_tui(runner: Runner) -> Iterator[Row]:
@@ -41,7 +50,14 @@ def _describe(runner: Runner, path: Path, script: KeyScript) -> str:
         )
         python = Path(runner.program).with_name("python")
         keys, view_keys, freezes = measure_key_presses(python, path, script, environ=runner.environ)
-        return _Seconds(opening, statistics.median(keys), statistics.median(view_keys), max(freezes))
+        unattended = measure_unattended_run(python, path, environ=runner.environ)
+        return _Seconds(
+            opening=opening,
+            results=unattended.duration,
+            key=statistics.median(keys),
+            view_key=statistics.median(view_keys),
+            freeze=max(*freezes, *unattended.freezes),
+        )
 
     rounds = [runner.repeat_with_baseline(measure, number) for number in range(runner.rounds)]
 
@@ -53,7 +69,11 @@ def _describe(runner: Runner, path: Path, script: KeyScript) -> str:
         return text
 
     opening = format_time(lambda times: times.opening)
+    results = format_time(lambda times: times.results)
     key = format_time(lambda times: times.key)
     view_key = format_time(lambda times: times.view_key)
     freeze = format_time(lambda times: times.freeze)
-    return f"Opens in {opening}. Median key: {key}, or {view_key} to switch views. Longest freeze: {freeze}."
+    return (
+        f"Opens in {opening}, and shows all results in {results}. "
+        f"Median key: {key}, or {view_key} to switch views. Longest freeze: {freeze}."
+    )
