@@ -1,8 +1,7 @@
 """Audit the loaded lock files in a single run."""
 
 import asyncio
-from collections import deque
-from collections.abc import Iterable
+from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime
 from functools import partial
@@ -11,7 +10,6 @@ from operator import itemgetter
 from time import monotonic
 from typing import Final, TypeAlias
 
-from msgspec.structs import replace
 from textual.app import App
 from textual.message import Message
 from textual.timer import Timer
@@ -20,19 +18,13 @@ from textual.worker import Worker
 from lockwarden.core.audit.audit_log import log_run_problems
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.events import (
-    AuditEvent,
-    BytesArrived,
-    DownloadsPlanned,
-    ProviderAudited,
-    RequestEnded,
-    RequestSent,
-)
+from lockwarden.core.evidence.events import AuditEvent, BytesArrived, DownloadsPlanned, RequestEnded, RequestSent
 from lockwarden.core.evidence.pulse import DownloadAdvisor, ProgressSnapshot, ProgressTracker
 from lockwarden.core.system.log import LOG, is_logging
 from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.amounts import format_size
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.tui.controllers.updates import Update, Updater
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.screens.review_app import ReviewApp
@@ -41,23 +33,19 @@ from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.advice import adopt_advice
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase
-from lockwarden.tui.state.shared_audits import list_waiting_files
 
 _MIN_REDRAW_SECONDS: Final = 0.1
 _INPUT_PRIORITY_SECONDS: Final = 0.1
 """How long results are delayed after a key or click, so that its effect is drawn first."""
 _MAX_REDRAW_SECONDS: Final = 0.5
 """The longest that continuous input can delay results."""
-_MAX_ENTRIES_PER_REDRAW: Final = 150
-"""A release that a thousand roots lock is applied in several steps, so that keys work in between."""
-_SECONDS_BETWEEN_STEPS: Final = 0.01
+_FLUSH_GROUP: Final = "results"
 
-_QueuedEvent: TypeAlias = tuple[object, ClientSettings, AuditEvent]
-"""The token of an audit, with one of its events."""
+_QueuedEvent: TypeAlias = tuple[ClientSettings, AuditEvent]
 
 
 class EventsArrived(Message):
-    """Audit events are pending. These messages are coalesced because the handler goes on until none is left."""
+    """Audit events are pending. These messages are coalesced because a flush applies all of them."""
 
     def can_replace(self, message: Message) -> bool:
         return isinstance(message, EventsArrived)
@@ -66,9 +54,10 @@ class EventsArrived(Message):
 class AuditController:
     """Runs audits and applies their events to the app's file state."""
 
-    def __init__(self, host: App[int], app: ReviewApp) -> None:
-        self._host, self._app = host, app
-        self._events: deque[_QueuedEvent] = deque()
+    def __init__(self, host: App[int], app: ReviewApp, updater: Updater) -> None:
+        self._host, self._app, self._updater = host, app, updater
+        self._events: list[_QueuedEvent] = []
+        """The current audit's events that are not shown yet."""
         self._run: object = None
         """Token of the current audit. Events from superseded audits are ignored."""
         self._worker: Worker[None] | None = None
@@ -76,7 +65,7 @@ class AuditController:
         """Start time of the latest audit."""
         self._tracker: ProgressTracker | None = None
         self._flush_timer: Timer | None = None
-        """Timer for the next flush, or None if no events are pending."""
+        self._flush_lock = asyncio.Lock()
         self._last_flush_at = 0.0
         self._last_input_at = 0.0
 
@@ -91,26 +80,20 @@ class AuditController:
         # With the same sources, the user wants to see what they serve now.
         if sources is None or sources == self._app.session.sources:
             self._app.setup.hashed_packages.clear()
-        self._begin(transitions.restart_audit(self._app.files, sources, platforms))
+        files = transitions.restart_audit(self._app.files, sources, platforms)
+        self.begin(Update(files, self._app.overviews))
 
-    def restart(self, files: Files) -> None:
-        """Show `files` and audit all of them."""
-        self._begin(transitions.restart_audit(files))
+    def begin(self, update: Update) -> None:
+        """Show the files, and replace any running audit with one for their pending providers.
 
-    def resume(self, files: Files) -> None:
-        """Show `files` and audit the providers that have no result yet."""
-        if self.started_at is None:
-            self.restart(files)
-        else:
-            self._begin(transitions.resume_audit(files))
-
-    def _begin(self, files: Files) -> None:
-        """Replace any running audit with one for the pending providers of `files`."""
+        The files come from `restart_audit` or `resume_audit`.
+        """
         self.cancel()
+        self._take_events()
         self._run = object()
         self.started_at = self._app.setup.now()
         self._tracker = ProgressTracker(begun=self._app.setup.clock())
-        self._app.show(files)
+        self._updater.show(update)
         audit = partial(self._audit, self._run, self._worker)
         self._worker = run_in_worker(self._host, audit, group="audit", exclusive=False)
 
@@ -133,26 +116,28 @@ class AuditController:
                 tracker.record_event(event, self._app.setup.clock())
             if isinstance(event, DownloadsPlanned | RequestSent | BytesArrived | RequestEnded):
                 return  # Transfer events do not trigger a redraw.
-            self._events.append((run, settings, event))
-            self._host.post_message(EventsArrived())
+            if run is self._run:
+                self._events.append((settings, event))
+                self._host.post_message(EventsArrived())
 
         try:
             await self._app.setup.audit(groups, session.sources, session.platforms, report)
-            self._flush_events()
-            while self._events:
-                await asyncio.sleep(_SECONDS_BETWEEN_STEPS)
-                self._flush_events()
+            if run is not self._run:
+                return
+            await self._flush_events()
             await self._advise()
+            await self._updater.apply(partial(transitions.end_audit, phase=Phase.FINISHED))
         except (LockwardenError, ExceptionGroup) as error:
             failure = find_expected_error(error)
             if failure is None:
                 raise
-            self._end(run, Phase.FAILED, failure)
+            self._end_early(run, Phase.FAILED, failure)
         except asyncio.CancelledError:
-            self._end(run, Phase.CANCELLED)
+            self._end_early(run, Phase.CANCELLED)
             raise
         else:
-            self._end(run, Phase.FINISHED)
+            if is_logging():
+                log_run_problems(build_run_result(self._app.files, self._app.setup))
 
     def refresh_advice(self) -> None:
         """Call this after a reload that needs no audit, because a load has no advice."""
@@ -164,8 +149,7 @@ class AuditController:
         # If the repository has become unreadable, the next reload reports that.
         with suppress(LockwardenError, OSError):
             advised = await app.setup.repository.advise(reviews, app.session.sources, app.session.base)
-            if (files := adopt_advice(app.files, reviews, advised)) is not app.files:
-                app.show(files)
+            await self._updater.apply(partial(adopt_advice, reviews=reviews, advised=advised))
 
     def prioritize_input(self) -> None:
         """Delay pending results so that the effect of user input is drawn first."""
@@ -173,62 +157,45 @@ class AuditController:
 
     def schedule_flush(self) -> None:
         """Apply pending events now or after a short delay that leaves time to handle input."""
-        if self._flush_timer is None:
-            input_deadline = min(
-                self._last_input_at + _INPUT_PRIORITY_SECONDS, self._last_flush_at + _MAX_REDRAW_SECONDS
-            )
-            wait = max(self._last_flush_at + _MIN_REDRAW_SECONDS, input_deadline) - monotonic()
-            if wait > 0:
-                self._flush_timer = self._host.set_timer(wait, self._retry_flush)
-            else:
-                self._flush_events()
-                if self._events:
-                    self._flush_timer = self._host.set_timer(_MIN_REDRAW_SECONDS, self._retry_flush)
+        # A running flush schedules the next one itself.
+        is_scheduled = self._flush_timer is not None or self._flush_lock.locked()
+        if is_scheduled or not self._events:
+            return
+        input_deadline = min(self._last_input_at + _INPUT_PRIORITY_SECONDS, self._last_flush_at + _MAX_REDRAW_SECONDS)
+        wait = max(self._last_flush_at + _MIN_REDRAW_SECONDS, input_deadline) - monotonic()
+        if wait > 0:
+            self._flush_timer = self._host.set_timer(wait, self._retry_flush)
+        else:
+            run_in_worker(self._host, self._flush_events, group=_FLUSH_GROUP, exclusive=False)
 
     def _retry_flush(self) -> None:
         """Recompute the delay, since more input may have arrived."""
         self._flush_timer = None
         self.schedule_flush()
 
-    def _flush_events(self) -> None:
-        self._app.show(self._apply_events(self._take_next_events()))
-        self._last_flush_at = monotonic()
+    async def _flush_events(self) -> None:
+        async with self._flush_lock:
+            # They stay in the queue until they are shown, so that a cancelled audit keeps these results.
+            if events := tuple(self._events):
+                await self._updater.apply(partial(_apply_events, events))
+                del self._events[: len(events)]
+                self._last_flush_at = monotonic()
+        self.schedule_flush()
 
-    def _take_next_events(self) -> list[_QueuedEvent]:
-        """Take the events for one redraw. The part of a result that does not fit stays first in the queue."""
-        taken, room = [], _MAX_ENTRIES_PER_REDRAW
-        while self._events and room > 0:
-            run, settings, event = self._events.popleft()
-            if isinstance(event, ProviderAudited) and run is self._run:
-                paths = list_waiting_files(self._app.files.sessions, settings, event)
-                if len(paths) > room:
-                    self._events.appendleft((run, settings, replace(event, paths=frozenset(paths[room:]))))
-                    event = replace(event, paths=frozenset(paths[:room]))
-                room -= len(paths)
-            taken.append((run, settings, event))
-        return taken
+    def _take_events(self) -> list[_QueuedEvent]:
+        """Empty the queue, and stop any flush that is applying its events."""
+        self._host.workers.cancel_group(self._host, _FLUSH_GROUP)
+        events, self._events = self._events, []
+        return events
 
-    def _apply_events(self, pending: Iterable[_QueuedEvent]) -> Files:
-        if self._flush_timer is not None:
-            self._flush_timer.stop()
-            self._flush_timer = None
-        current = [(settings, event) for run, settings, event in pending if run is self._run]
-        files = self._app.files
-        for settings, batch in groupby(current, key=itemgetter(0)):
-            files = transitions.apply_events(files, settings, [event for _, event in batch])
-        return files
-
-    def _end(self, run: object, phase: Phase, failure: LockwardenError | None = None) -> None:
+    def _end_early(self, run: object, phase: Phase, failure: LockwardenError | None = None) -> None:
         """Draw the last results and the final phase together."""
-        files = self._apply_events([self._events.popleft() for _ in range(len(self._events))])
-        if run is self._run:
-            files = transitions.end_audit(files, phase, failure)
-            if failure is not None:
-                LOG.error("the audit failed", exc_info=failure)
-            if phase is Phase.FINISHED and is_logging():
-                log_run_problems(build_run_result(files, self._app.setup))
-        self._app.show(files)
-        self._last_flush_at = monotonic()
+        if run is not self._run:
+            return
+        if failure is not None:
+            LOG.error("the audit failed", exc_info=failure)
+        files = _apply_events(self._take_events(), self._app.files)
+        self._app.show(transitions.end_audit(files, phase, failure))
 
     async def wait(self) -> None:
         """Wait for the running audit. Cancelling the caller does not cancel the audit."""
@@ -242,3 +209,9 @@ class AuditController:
         """Cancel the running audit and wait for cleanup."""
         self.cancel()
         await wait_for_worker(self._worker)
+
+
+def _apply_events(events: Sequence[_QueuedEvent], files: Files) -> Files:
+    for settings, batch in groupby(events, key=itemgetter(0)):
+        files = transitions.apply_events(files, settings, [event for _, event in batch])
+    return files

@@ -15,11 +15,12 @@ from lockwarden.core.review.model.rule_comparison import RuleComparison
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.controllers.audit import AuditController
+from lockwarden.tui.controllers.updates import Transition, Update, Updater
 from lockwarden.tui.screens.choice import RELOAD, ChoiceScreen
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
-from lockwarden.tui.state.files import Files, Freshness, with_sessions
+from lockwarden.tui.state.files import Files, Freshness, restart_audit, resume_audit, with_sessions
 from lockwarden.tui.state.ports import CheckRules, LoadRequest, LoadResult, ReviewSetup
 from lockwarden.tui.state.reloading import apply_load, needs_new_audit
 from lockwarden.tui.state.rule_review import with_rule_outcomes
@@ -36,8 +37,8 @@ _REVIEW_SCREEN_DEPTH: Final = 2
 class LoadController:
     """Every change of the loaded files passes through `_apply`."""
 
-    def __init__(self, host: App[int], app: ReviewApp, audits: AuditController) -> None:
-        self._host, self._app, self._audits = host, app, audits
+    def __init__(self, host: App[int], app: ReviewApp, audits: AuditController, updater: Updater) -> None:
+        self._host, self._app, self._audits, self._updater = host, app, audits, updater
         self._lock = asyncio.Lock()
         self._poll_lock = asyncio.Lock()
         """Held by the periodic poll, by each write until its reload has ended, and by the last poll before quitting."""
@@ -59,7 +60,7 @@ class LoadController:
         """Read the files again, and audit only the releases that have changed."""
         self._start(self.reload_now)
 
-    async def reload_now(self, adjust: Callable[[Files], Files] | None = None) -> None:
+    async def reload_now(self, adjust: Transition | None = None) -> None:
         """Like `reload`, but wait for it. `adjust` edits the new state before it is shown."""
         self._pending_reloads += 1
         try:
@@ -106,15 +107,19 @@ class LoadController:
                 self._set_freshness(previous)
                 self._host.push_screen(build_error_dialog("Cannot compare with this revision", loaded.error))
                 return
+
+            def start_over(files: Files) -> Files:
+                sessions = files.sessions.items()
+                rebased = {path: replace(session, base=base, sources=sources) for path, session in sessions}
+                files = apply_load(with_sessions(files, rebased), loaded, setup.settings_for)
+                return restart_audit(replace(files, reload_count=files.reload_count + 1))
+
+            update = await self._updater.prepare(start_over)
             app.setup = setup
             if not reuses_packages:
                 setup.hashed_packages.clear()
-            sessions = app.files.sessions.items()
-            rebased = {path: replace(session, base=base, sources=sources) for path, session in sessions}
             self._adopt(loaded)
-            files = apply_load(with_sessions(app.files, rebased), loaded, setup.settings_for)
-            files = replace(files, reload_count=files.reload_count + 1)
-            self._audits.restart(replace(files, freshness=Freshness.CURRENT, loading=""))
+            self._audits.begin(_mark_current(update))
 
     async def _load(
         self, setup: ReviewSetup | None = None, base: str | None = None, *, retries_downloads: bool = False
@@ -131,34 +136,34 @@ class LoadController:
     def _show_progress(self, text: str) -> None:
         self._app.show(replace(self._app.files, loading=text))
 
-    async def _apply(self, loaded: LoadResult, adjust: Callable[[Files], Files] | None = None) -> None:
-        files = await self._merge(loaded)
-        self._show(loaded, files if adjust is None else adjust(files))
+    async def _apply(self, loaded: LoadResult, adjust: Transition | None = None) -> None:
+        self._show(loaded, await self._updater.prepare(partial(self._merge, loaded, adjust)))
 
-    async def _merge(self, loaded: LoadResult) -> Files:
-        """Build the new sessions in a thread, because a thousand reviews would block the keyboard."""
-        before = self._app.files
-        files = await asyncio.to_thread(apply_load, before, loaded, self._app.setup.settings_for)
-        latest = self._app.files
-        if latest.sessions is not before.sessions:
-            return apply_load(
-                latest, loaded, self._app.setup.settings_for
-            )  # A result or a decision has arrived meanwhile.
-        if latest.current in files.sessions:
-            files = replace(files, current=latest.current)
-        return replace(files, progress=latest.progress)
-
-    def _show(self, loaded: LoadResult, files: Files) -> None:
-        before = self._app.files
-        is_new = self._has_changed is None or files.sessions is not before.sessions
-        if is_new and self._has_changed is not None:
+    def _merge(self, loaded: LoadResult, adjust: Transition | None, before: Files) -> Files:
+        """Runs in a thread. The result has a new `progress` if it needs a new audit."""
+        files = apply_load(before, loaded, self._app.setup.settings_for)
+        if adjust is not None:
+            files = adjust(files)
+        is_first_load = self._has_changed is None
+        if not is_first_load:
+            if files.sessions is before.sessions:
+                return files
             files = replace(files, reload_count=before.reload_count + 1)
+        if not needs_new_audit(before, files):
+            return files
+        if self._audits.started_at is None:
+            return restart_audit(files)
+        return resume_audit(files)
+
+    def _show(self, loaded: LoadResult, update: Update) -> None:
+        before = self._app.files
+        is_new = self._has_changed is None or update.files.sessions is not before.sessions
+        needs_audit = update.files.progress is not before.progress
         self._adopt(loaded)
-        files = replace(files, freshness=Freshness.CURRENT, loading="")
-        if is_new and needs_new_audit(before, files):
-            self._audits.resume(files)
+        if needs_audit:
+            self._audits.begin(_mark_current(update))
             return
-        self._app.show(files)
+        self._updater.show(_mark_current(update))
         if is_new:
             self._audits.refresh_advice()
 
@@ -225,11 +230,11 @@ class LoadController:
 
     async def _handle_change(self) -> None:
         loaded = await self._load()
-        files = await self._merge(loaded)
+        update = await self._updater.prepare(partial(self._merge, loaded, None))
         # Many writes change nothing that the review shows, such as a comment in a configuration.
-        is_same = files.sessions is self._app.files.sessions
+        is_same = update.files.sessions is self._app.files.sessions
         if is_same or self._may_replace_results():
-            self._show(loaded, files)
+            self._show(loaded, update)
         else:
             self._set_freshness(Freshness.OUT_OF_DATE)
 
@@ -257,3 +262,7 @@ class LoadController:
         self._host.push_screen(
             ChoiceScreen("Files changed on disk. Reload them?", text, (RELOAD,), cancel_label="Not now"), on_dismiss
         )
+
+
+def _mark_current(update: Update) -> Update:
+    return update._replace(files=replace(update.files, freshness=Freshness.CURRENT, loading=""))

@@ -21,7 +21,7 @@ from lockwarden.core.values import Platform, Severity
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.changes.edited_files import EditedFile, FileKind
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
-from lockwarden.tui.state.progress import Phase, Progress
+from lockwarden.tui.state.progress import Progress
 
 
 class Session(Struct, frozen=True, kw_only=True):
@@ -33,6 +33,7 @@ class Session(Struct, frozen=True, kw_only=True):
     """The base revision, or an empty string for none."""
     review: Review | None = None
     progress: Progress = msgspec.field(default_factory=Progress)
+    """Only `Files.session` sets it."""
     placeholder: Placeholder | None = None
     """Shown instead of the review, if set."""
     failure: LockwardenError | None = None
@@ -123,12 +124,7 @@ def restart_audit(session: Session) -> Session:
     if not is_unaudited or platforms != review.platforms:
         fresh = Review.start(review.lock_file, settings=review.settings, platforms=platforms, context=review.context)
         review = fresh.with_decisions(review.decisions)
-    return replace(session, review=review, progress=Progress(phase=Phase.RUNNING), failure=None)
-
-
-def end_audit(session: Session, phase: Phase, failure: LockwardenError | None = None) -> Session:
-    """Record how the audit ended, keeping results so far."""
-    return replace(session, progress=replace(session.progress, phase=phase), failure=failure)
+    return replace(session, review=review, failure=None)
 
 
 def apply_decisions(session: Session, decisions: Decisions) -> Session:

@@ -72,11 +72,3 @@ def with_audit(
         providers = tuple(evaluated if provider.entry is entry else provider for provider in review.providers)
         updated[path] = replace(session, review=replace(review, providers=providers))
     return updated
-
-
-def list_waiting_files(sessions: Mapping[Path, Session], settings: ClientSettings, event: ProviderAudited) -> list[str]:
-    """Return the lock files that `with_audit` would look at, as an event's `paths` names them."""
-    address, version = event.audit.address, event.audit.version
-    lock_files = (review.lock_file for _, _, review in _filter_by_settings(sessions, settings))
-    paths = (file.path for file in lock_files if (entry := file.entry(address)) and entry.version == version)
-    return [path for path in paths if event.paths is None or path in event.paths]

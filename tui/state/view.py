@@ -114,8 +114,8 @@ def _put_first(concerns: Iterable[Concern], first: Iterable[Concern]) -> tuple[C
 class ViewBuilder:
     """Rebuilds the list only when the results or the list options change, so that moving the cursor is cheap."""
 
-    def __init__(self) -> None:
-        self._overviews = OverviewBuilder()
+    def __init__(self, overviews: OverviewBuilder | None = None) -> None:
+        self._overviews = overviews or OverviewBuilder()
         self._listed: tuple[Overview, ListOptions, Listing] | None = None
 
     def build(self, files: Files, state: ReviewState) -> View:

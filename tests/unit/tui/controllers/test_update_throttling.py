@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable
 from typing import Any, cast
 
 import pytest
-from fakes.repositories import AUDITS, SETTINGS, WIDGET, Root, entry, open_roots
+from fakes.repositories import SETTINGS
 
-from lockwarden.core.evidence.events import ProviderAudited
+from lockwarden.core.evidence.events import AuditFinished
 from lockwarden.tui.controllers.audit import AuditController
-from lockwarden.tui.state.files import iter_reviews
 
 
 class FakeApp:
@@ -21,7 +21,6 @@ class FakeApp:
         self.shown = 0
         self.timer: Callable[[], None] | None = None
         self.waits: list[float] = []
-        self.files = None
 
     def set_timer(self, wait: float, call: Callable[[], None]) -> FakeApp:
         self.timer = call
@@ -31,8 +30,10 @@ class FakeApp:
     def stop(self) -> None:
         self.timer = None
 
-    def show(self, files: object) -> None:
-        self.files = files
+    def run_worker(self, task, **_options) -> None:
+        asyncio.run(task())
+
+    async def apply(self, _transition: object) -> None:
         self.shown += 1
 
     def after(self, seconds: float) -> None:
@@ -50,15 +51,20 @@ def host(monkeypatch: pytest.MonkeyPatch) -> FakeApp:
 
 
 def make_controller(host: FakeApp) -> AuditController:
-    return AuditController(cast("Any", host), cast("Any", host))
+    return AuditController(cast("Any", host), cast("Any", host), cast("Any", host))
+
+
+def report_event(controller: AuditController) -> None:
+    controller._events.append((SETTINGS, AuditFinished()))
+    controller.schedule_flush()
 
 
 def test_first_flush_is_immediate_and_next_is_throttled(host: FakeApp) -> None:
     controller = make_controller(host)
-    controller.schedule_flush()
+    report_event(controller)
     assert (host.shown, host.waits) == (1, [])
     host.now += 0.03
-    controller.schedule_flush()
+    report_event(controller)
     assert (host.shown, host.waits) == (1, [0.07])
     host.after(0.07)
     assert host.shown == 2
@@ -66,10 +72,10 @@ def test_first_flush_is_immediate_and_next_is_throttled(host: FakeApp) -> None:
 
 def test_input_delays_flush(host: FakeApp) -> None:
     controller = make_controller(host)
-    controller.schedule_flush()
+    report_event(controller)
     host.now += 0.2
     controller.prioritize_input()
-    controller.schedule_flush()
+    report_event(controller)
     assert (host.shown, host.waits) == (1, [0.1])
     host.now += 0.05
     controller.prioritize_input()
@@ -81,29 +87,11 @@ def test_input_delays_flush(host: FakeApp) -> None:
 
 def test_input_delays_flush_by_at_most_half_a_second(host: FakeApp) -> None:
     controller = make_controller(host)
-    controller.schedule_flush()
+    report_event(controller)
     controller.prioritize_input()
-    controller.schedule_flush()
+    report_event(controller)
     while host.shown < 2:
         host.now += 0.01
         controller.prioritize_input()
         host.after(host.waits[-1] - 0.01)
     assert host.now == pytest.approx(100.5)
-
-
-def test_result_for_many_roots_is_applied_in_steps(host: FakeApp, monkeypatch: pytest.MonkeyPatch) -> None:
-    def count_pending() -> int:
-        return sum(provider.is_pending for review in iter_reviews(host.files) for provider in review.providers)
-
-    monkeypatch.setattr("lockwarden.tui.controllers.audit._MAX_ENTRIES_PER_REDRAW", 2)
-    host.files = open_roots({f"root{number}": Root(entry(WIDGET), "") for number in range(5)})
-    controller = make_controller(host)
-    controller._events += [(None, SETTINGS, ProviderAudited(audit=audit)) for audit in AUDITS]
-
-    controller.schedule_flush()
-    pending = [count_pending()]
-    for _ in range(2):
-        host.after(0.2)
-        pending.append(count_pending())
-    assert pending == [3, 1, 0]
-    assert not controller._events

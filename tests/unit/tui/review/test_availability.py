@@ -25,8 +25,8 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.hashes import Hash
 from lockwarden.tui.review.availability import explain_disabled as explain_in_view
 from lockwarden.tui.screens.bindings import GROUPS, REVIEW_BINDINGS
+from lockwarden.tui.state import files, session
 from lockwarden.tui.state import review_state as state
-from lockwarden.tui.state import session
 from lockwarden.tui.state.filters import parse_filter
 from lockwarden.tui.state.placeholders import build_crash_placeholder
 from lockwarden.tui.state.review_state import Pane, ReviewState, Tab
@@ -81,7 +81,7 @@ def test_back_help_quit_and_rerun_need_no_review(action: str) -> None:
 
 
 def test_rerun_is_disabled_during_audit() -> None:
-    running = session.restart_audit(unaudited_session())
+    running = files.restart_audit(wrap_session(unaudited_session())).session
 
     assert explain_disabled("ask_again", running, view(running)) == "the audit is still running; press ⟨back⟩ to cancel"
 

@@ -7,7 +7,9 @@ from fakes.audit_runner import AUTO, LINUX, SOURCES
 from fakes.lock_files import EDGE, HEADER, NULL, PLANTED, RELAY, every_verdict
 from fakes.sessions import (
     EVENTS,
+    PATH,
     audited,
+    create_files,
     decide_in_session,
     load_session,
     replay_audit,
@@ -21,7 +23,7 @@ from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import ToolError
-from lockwarden.tui.state import session
+from lockwarden.tui.state import files, session
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.session import Session
 
@@ -50,13 +52,13 @@ def test_restart_clears_results_and_keeps_decisions() -> None:
 
     assert all(provider.is_pending for provider in require_review(current).providers)
     assert require_review(current).decisions.get(SUSPECT) is Decision.DROP
-    assert current.progress.running
+    assert files.restart_audit(create_files([PATH], audited())).session.progress.running
     assert session.restart_audit(Session(sources=SOURCES, platforms=AUTO)).review is None
 
 
 def test_failure_persists_until_restart() -> None:
     failure = ToolError("gpg is missing", hint="install it")
-    current = session.end_audit(audited(), Phase.FAILED, failure)
+    current = files.end_audit(create_files([PATH], audited()), Phase.FAILED, failure).session
 
     assert current.failure is failure
     assert current.progress.phase is Phase.FAILED
