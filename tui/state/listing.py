@@ -120,6 +120,8 @@ class _ListingBuilder:
     def __init__(self, overview: Overview, options: ListOptions, section: Section | None) -> None:
         self._overview, self._options, self._section = overview, options, section
         self._has_several_roots = overview.has_several_roots
+        self._root_filters: dict[str, Filter | None] = {}
+        self._matches: dict[Hashable, bool] = {}
 
     def list_releases(self) -> list[_Block]:
         groups = self._overview.list_groups(self._section)
@@ -169,11 +171,23 @@ class _ListingBuilder:
 
     def _filter_entries(self, entries: Iterable[RootEntry]) -> Iterator[RootEntry]:
         for entry in entries:
-            root_filter = self._get_filter(self._overview.paths[entry.path])
+            if entry.path not in self._root_filters:
+                self._root_filters[entry.path] = self._get_filter(self._overview.paths[entry.path])
+            root_filter = self._root_filters[entry.path]
             if root_filter is None:
                 continue
-            if not root_filter.active or (entry.provider and matches_provider(root_filter, entry.provider)):
+            if not root_filter.active or self._matches_entry(root_filter, entry):
                 yield entry
+
+    def _matches_entry(self, root_filter: Filter, entry: RootEntry) -> bool:
+        provider = entry.provider
+        if provider is None:
+            return False
+        # Roots with the same result share their rows. The filters of two roots differ only in their terms.
+        key = (root_filter.terms, entry.key, id(provider.rows), provider.problems, provider.is_pending)
+        if key not in self._matches:
+            self._matches[key] = matches_provider(root_filter, provider)
+        return self._matches[key]
 
     def _get_filter(self, path: Path) -> Filter | None:
         """Return what is left to match in a lock file, or None if the filter excludes the file."""
