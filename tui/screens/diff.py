@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from textual.content import Content
 
@@ -35,39 +35,54 @@ _MAX_NAMED_ROOTS: Final = 3
 _HASH_WIDTH: Final = 18
 
 
+class WriteSummary(NamedTuple):
+    raw: tuple[DiffLine, ...]
+    sentence: str
+    remaining: Sequence[tuple[Path, WriteConcern]]
+    """The hashes that still need attention."""
+
+
+def summarize_write(changed: Sequence[PendingChange], *, names_files: bool) -> WriteSummary:
+    """Blocks for many files."""
+    changes = [change for file in changed for change in file.review.changes.values()]
+    if names_files:
+        raw = compute_file_diffs((str(file.path), file.before.data, file.after) for file in changed)
+        scope = format_count(len(changed), "file")
+    else:
+        raw = compute_diff(changed[0].before.data, changed[0].after)
+        scope = format_count(len(changes), "provider")
+    counts = {"adds": sum(len(change.add) for change in changes), "drops": sum(len(change.drop) for change in changes)}
+    edits = (f"{verb} {format_count(count, 'hash', 'hashes')}" for verb, count in counts.items() if count)
+    remaining = [(file.path, item) for file in changed for item in find_write_concerns(file.review)]
+    return WriteSummary(raw, f"Writing {' and '.join(edits)} in {scope}", remaining)
+
+
 class DiffScreen(LockPreviewScreen):
     """Returns True if the user confirms writing all the files."""
 
     def __init__(
-        self, changed: Sequence[PendingChange], preview: Preview, *, title: str = "", notes: tuple[str, ...] = ()
+        self,
+        changed: Sequence[PendingChange],
+        preview: Preview,
+        summary: WriteSummary,
+        *,
+        title: str = "",
+        notes: tuple[str, ...] = (),
     ) -> None:
         """Pass a `title` if only one lock file is open. Otherwise the diff names each file."""
-        if title:
-            lines = compute_diff(changed[0].before.data, changed[0].after)
-        else:
-            lines = compute_file_diffs((str(file.path), file.before.data, file.after) for file in changed)
         roots = summarize_roots([str(file.path) for file in changed], _MAX_NAMED_ROOTS)
-        super().__init__(preview, lines, title=title or roots, notes=notes)
+        super().__init__(preview, summary.raw, title=title or roots, notes=notes)
         self._changed, self._names_roots = changed, not title
         self._warnings = tuple(dict.fromkeys(warning for file in changed for warning in file.warnings))
-        self._remaining = [(file.path, item) for file in changed for item in find_write_concerns(file.review)]
+        self._sentence, self._remaining = summary.sentence, summary.remaining
 
     def render_summary(self, width: int) -> Iterator[Content]:
         """Render the warnings, the change counts and the first hashes that need attention."""
-        changes = [change for file in self._changed for change in file.review.changes.values()]
-        added, dropped = sum(len(change.add) for change in changes), sum(len(change.drop) for change in changes)
-        scope = (
-            format_count(len(self._changed), "file") if self._names_roots else format_count(len(changes), "provider")
-        )
-        counts = {"adds": added, "drops": dropped}
-        edits = (f"{verb} {format_count(count, 'hash', 'hashes')}" for verb, count in counts.items() if count)
-        text = f"Writing {' and '.join(edits)} in {scope}"
-
         yield from super().render_summary(width)
         for file in self._changed:
             yield from render_head_file_errors(file.review, width)
         yield from render_write_warnings(self._warnings, width)
-        yield from wrap_hanging(Content(""), Content.styled(text, "bold"), width)
+        yield from wrap_hanging(Content(""), Content.styled(self._sentence, "bold"), width)
         for path, item in self._remaining[:_MAX_ABOVE_DIFF]:
             yield from self._render_remaining(path, item, width)
         if len(self._remaining) > _MAX_ABOVE_DIFF:
