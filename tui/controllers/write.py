@@ -119,7 +119,7 @@ class WriteController:
             pending = await asyncio.to_thread(build_pending_changes, self._app.files, self._app.setup.second_reader)
             # A decision that the user has since made in another lock file needs its own confirmation.
             changes = [change for change in pending if Path(change.before.path) in job.paths]
-            if get_preview_key(changes) != get_preview_key(confirmed):
+            if await asyncio.to_thread(lambda: get_preview_key(changes) != get_preview_key(confirmed)):
                 job.failure = "the audit results changed after the preview"
                 on_outdated()
                 return
