@@ -183,8 +183,10 @@ class _ListingBuilder:
         provider = entry.provider
         if provider is None:
             return False
-        # Roots with the same result share their rows. The filters of two roots differ only in their terms.
-        key = (root_filter.terms, entry.key, id(provider.rows), provider.problems, provider.is_pending)
+        # `BatchEvaluator` gives identical entries the same `counts`. A pending entry can gain errors of its own.
+        evaluation = id(provider.rows if provider.is_pending else provider.counts)
+        # The filters of two roots differ only in their terms.
+        key = (root_filter.terms, entry.key, evaluation, provider.problems)
         if key not in self._matches:
             self._matches[key] = matches_provider(root_filter, provider)
         return self._matches[key]
