@@ -1,5 +1,7 @@
 """The app's controllers, which load, audit and write files for the screens.
 
+Loads and audit results pass through `Updater` in `updates.py`, which computes the next state in a thread.
+
 A screen only prepares edits. When the user confirms them, the dialog's callback passes a `PreparedWrite` to
 `WriteController` in `write.py`, which also writes decisions and reverts writes. The controller checks that the files
 are unchanged, saves them, records what undo needs and reports a failure.
