@@ -1,6 +1,7 @@
 """Compute the pending lock file changes for preview."""
 
 from collections.abc import Sequence
+from functools import cache
 from pathlib import Path
 
 from msgspec import Struct
@@ -9,6 +10,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.editing.write_warnings import WriteWarning, collect_write_warnings
 from lockwarden.core.review.editing.writing import snapshot_write_concerns
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.review import Review
 from lockwarden.tui.state.files import Files
 
@@ -27,13 +29,14 @@ class PendingChange(Struct, frozen=True, kw_only=True):
 def build_pending_changes(files: Files, second_reader: SecondReader) -> tuple[PendingChange, ...]:
     """Apply the unsaved decisions in memory. Slow for many files, and may raise LockwardenError."""
     reviews = ((path, files.sessions[path].review) for path in files.unwritten)
+    get_evaluator = cache(BatchEvaluator)
     return tuple(
         PendingChange(
             path=path,
             before=review.lock_file,
             after=review.render_lock_file(second_reader),
             review=review,
-            warnings=collect_write_warnings(review),
+            warnings=collect_write_warnings(review, get_evaluator(review.settings)),
         )
         for path, review in reviews
         if review is not None

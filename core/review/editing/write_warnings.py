@@ -25,6 +25,7 @@ from lockwarden.core.review.changes.kinds import ChangeContext
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
 from lockwarden.core.review.changes.protection_rules import find_removed_protection
 from lockwarden.core.review.editing.install_regressions import describe_install_regressions
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.hints.planner import plan_cells
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import NOT_A_PACKAGE, HashRow
@@ -80,14 +81,14 @@ class _Edit(Struct, frozen=True):
         return WriteWarning(consequence=consequence, provider=self.provider.address, text=text)
 
 
-def collect_write_warnings(review: Review) -> tuple[WriteWarning, ...]:
+def collect_write_warnings(review: Review, shared: BatchEvaluator | None = None) -> tuple[WriteWarning, ...]:
     """Return warnings for the pending decisions, by severity. Among equals, those about an edit come first."""
     edits = [
         _Edit(provider, apply_decisions(review, provider))
         for provider in review.providers
         if review.compute_change(provider) is not None
     ]
-    return _build_warnings(review, edits)
+    return _build_warnings(review, edits, shared)
 
 
 def collect_revert_warnings(review: Review, entries: Iterable[LockedProvider]) -> tuple[WriteWarning, ...]:
@@ -103,7 +104,7 @@ def collect_revert_warnings(review: Review, entries: Iterable[LockedProvider]) -
         restored = entries_by_release.get((provider.address, provider.entry.version))
         if restored is not None and restored.hash_set != provider.entry.hash_set:
             edits.append(_Edit(provider, restored))
-    return _build_warnings(review, edits)
+    return _build_warnings(review, edits, None)
 
 
 def list_unprotected_providers(warnings: tuple[WriteWarning, ...]) -> tuple[ProviderAddress, ...]:
@@ -111,23 +112,23 @@ def list_unprotected_providers(warnings: tuple[WriteWarning, ...]) -> tuple[Prov
     return tuple(dict.fromkeys(warning.provider for warning in warnings if warning.removes_protection))
 
 
-def _build_warnings(review: Review, edits: Sequence[_Edit]) -> tuple[WriteWarning, ...]:
+def _build_warnings(review: Review, edits: Sequence[_Edit], shared: BatchEvaluator | None) -> tuple[WriteWarning, ...]:
     warnings: list[WriteWarning] = []
     for edit in edits:
-        warnings += _check_edit(review, edit)
+        warnings += _check_edit(review, edit, shared)
 
     # The whole file gets committed, so the entries without an edit must pass too.
     # They come last, so that their errors do not push the effect of an edit off the screen.
     edited = {edit.provider.address for edit in edits}
     unchanged = (_Edit(provider, provider.entry) for provider in review.providers if provider.address not in edited)
     for edit in (*edits, *unchanged):
-        warnings += _check_against_head(review, edit)
+        warnings += _check_against_head(review, edit, shared)
 
     worst_first = list(Consequence)
     return tuple(sorted(warnings, key=lambda warning: worst_first.index(warning.consequence)))
 
 
-def _check_edit(review: Review, edit: _Edit) -> Iterator[WriteWarning]:
+def _check_edit(review: Review, edit: _Edit, shared: BatchEvaluator | None) -> Iterator[WriteWarning]:
     """Yield what the edit makes worse, compared with the entry on disk."""
     provider, audit = edit.provider, edit.provider.audit
 
@@ -147,8 +148,8 @@ def _check_edit(review: Review, edit: _Edit) -> Iterator[WriteWarning]:
             yield edit.warn(Consequence.SIGNED_OTHERWISE, message)
 
     # 4. If only unverified hashes remain, the entry looks protected but admits only packages of unknown origin.
-    old = review.evaluate_entry(provider, provider.entry)
-    new = review.evaluate_entry(provider, edit.after)
+    old = review.evaluate_entry(provider, provider.entry, shared)
+    new = review.evaluate_entry(provider, edit.after, shared)
     remaining = _list_package_rows(new)
     loses_last_accepted_hash = _has_accepted_hash(old) and not _has_accepted_hash(new)
     if edit.after.protects and remaining and loses_last_accepted_hash:
@@ -214,7 +215,7 @@ def _find_new_problems(old: ProviderReview, new: ProviderReview) -> Iterator[Pro
             yield problem
 
 
-def _check_against_head(review: Review, edit: _Edit) -> Iterator[WriteWarning]:
+def _check_against_head(review: Review, edit: _Edit, shared: BatchEvaluator | None) -> Iterator[WriteWarning]:
     """Yield the reasons for `check --base HEAD` to reject the entry, except those that `_check_edit` reports."""
     provider, committed = edit.provider, review.context.committed
     if committed is None or provider.audit is None:
@@ -224,8 +225,8 @@ def _check_against_head(review: Review, edit: _Edit) -> Iterator[WriteWarning]:
 
     # The review uses the working tree's policy and approvals. CI uses the committed ones.
     review_at_head = replace(review, context=committed.with_audits_from(review.context))
-    at_head = review_at_head.evaluate_entry(provider, edit.after)
-    in_review = review.evaluate_entry(provider, edit.after)
+    at_head = review_at_head.evaluate_entry(provider, edit.after, shared)
+    in_review = review.evaluate_entry(provider, edit.after, shared)
     errors_at_head, errors_in_review = _index_errors(at_head), _index_errors(in_review)
 
     # 1. Errors that the review does not show.
