@@ -5,12 +5,12 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
 from textual.screen import Screen
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.review.editing.bulk_decisions import BulkDecision, accept_suggested, decide_next
+from lockwarden.core.review.editing.bulk_decisions import accept_suggested, decide_next
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.gate.new_packages import select_suggested
@@ -38,14 +38,6 @@ _SharedStep = Mapping[Path, Mapping[HashKey, Decision]]
 """The decisions of each affected file after a step that added hashes to several."""
 
 
-class _Additions(NamedTuple):
-    decisions: Mapping[Path, Decisions]
-    """Only for the files that gain a hash."""
-    hash_count: int
-    objections: Sequence[Problem]
-    summary: str
-
-
 class DecisionActions:
     """Applies decisions only to results that the user has had time to see."""
 
@@ -69,15 +61,13 @@ class DecisionActions:
             hashes = (row.hash for row in other.rows if HashKey.from_hash(other.address, row.hash) in marked)
             return NewPackages.select(hashes, other, review.context)
 
-        def decide_step(reviews: Sequence[Review]) -> BulkDecision:
-            return decide_next(reviews[0], provider, marked, focused)
-
-        def apply_step(step: BulkDecision) -> None:
+        def apply_step(reviews: Sequence[Review]) -> None:
+            step = decide_next(reviews[0], provider, marked, focused)
             after = review.decisions.decide(step.decisions)
             self.apply(after, step.summary or describe_decision_step(review.decisions, after, review))
 
         if self._input_guard.has_seen(review, *marked, focused):
-            self._other_roots.consult([review], select_marked, decide_step, apply_step)
+            self._other_roots.consult([review], select_marked, apply_step)
         else:
             self._app.show_message(JUST_CHANGED)
 
@@ -96,11 +86,11 @@ class DecisionActions:
                 return select_suggested(provider, review.context)
             return None
 
-        self._other_roots.consult(reviews, select, partial(self._accept_suggested, view, members), self._add)
+        self._other_roots.consult(reviews, select, partial(self._accept_suggested, view, members))
 
     def _accept_suggested(
         self, view: View, members: Mapping[Path, Collection[ProviderAddress]], reviews: Sequence[Review]
-    ) -> _Additions:
+    ) -> None:
         changed: dict[Path, Decisions] = {}
         added: set[HashKey] = set()
         objections: list[Problem] = []
@@ -116,17 +106,14 @@ class DecisionActions:
                 added.update(key for key, _ in step.decisions)
             if step.decisions or not summary:
                 summary = step.summary
-        return _Additions(changed, len(added), objections, summary)
 
-    def _add(self, additions: _Additions) -> None:
-        changed, hash_count, objections, summary = additions
         files = set_decisions(self._app.files, changed)
         if self._conflicts_with_write(files):
             self._app.show_message(BEING_WRITTEN)
             return
-        if len(changed) > 1 or changed.keys() - {files.current}:
+        if len(changed) > 1 or changed.keys() - {view.files.current}:
             self._shared_steps.append({path: decisions.current for path, decisions in changed.items()})
-            summary = f"added {format_count(hash_count, 'hash', 'hashes')} in {format_count(len(changed), 'root')}"
+            summary = f"added {format_count(len(added), 'hash', 'hashes')} in {format_count(len(changed), 'root')}"
         self._app.show(files)
         self._app.show_message(summary)
         self._other_roots.show_objections(objections)

@@ -8,7 +8,7 @@ import pytest
 from fakes.audit_runner import PreparedAudit
 from fakes.driver import PATIENCE, Driver, drive
 from fakes.lock_files import EDGE, TIME
-from fakes.many_files import AUDITS, TIME_SHORT_ENTRY, drop_the_planted_hash, files_app, identical_files, join_entries
+from fakes.many_files import AUDITS, drop_the_planted_hash, files_app, identical_files
 
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.tui.controllers import updates
@@ -145,16 +145,3 @@ def test_filter_is_shared_and_a_write_is_compared_in_a_thread(count_calls):
         assert preview_keys == {"thread": 2}
 
     drive(files_app(identical_files(ROOTS)), scenario)
-
-
-def test_many_roots_gain_hashes_in_a_thread_and_the_preview_waits_for_them(count_calls, monkeypatch):
-    monkeypatch.setattr("lockwarden.tui.review.other_roots._MAX_ROOTS_AT_ONCE", ROOTS - 1)
-    rulings = count_calls("lockwarden.tui.review.decision_actions.accept_suggested")
-    diffs = count_calls("lockwarden.core.reports.model.diffs.compute_diff")
-
-    async def scenario(d: Driver):
-        d.hit("A", "w")
-        await d.reach(DiffScreen)
-        assert rulings == diffs == {"thread": ROOTS}
-
-    drive(files_app(dict.fromkeys(identical_files(ROOTS), join_entries(TIME_SHORT_ENTRY))), scenario)
