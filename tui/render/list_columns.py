@@ -64,11 +64,9 @@ class Columns(NamedTuple):
 
 def choose_columns(rows: Sequence[Cells], width: int) -> Columns:
     version_width = max((len(row.version) for row in rows if len(row.version) <= _MAX_VERSION_WIDTH), default=0)
-    aligned: Sequence[Cells] = [row for row in rows if not row.version or len(row.name) <= _MAX_PROVIDER_WIDTH]
-    # A few long names must not take the room for every row's problems. If most are long, they set the column.
-    if 2 * len(aligned) < len(rows):
-        aligned = rows
-    ends = {_measure_before_version(row) + version_width for row in aligned}
+    # A long name must not take the room for the other rows' problems, so it sets the column only if all are long.
+    short_rows = [row for row in rows if not row.version or len(row.name) <= _MAX_PROVIDER_WIDTH]
+    ends = {_measure_before_version(row) + version_width for row in short_rows or rows}
     limit = min(width, _MAX_VERSIONS_END)
     scope_format, gap, scope_width = _choose_scope_format(rows, room=width - GAP - _find_widest(ends, limit))
 

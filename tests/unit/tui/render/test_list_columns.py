@@ -199,7 +199,8 @@ def test_long_name_takes_one_line_if_its_row_fits():
     assert lay_out(names, 38)[2:] == ["registry.opentofu.org/acme/random", "        1.0.0"]
 
 
-def test_long_names_set_the_column_if_most_rows_have_one():
-    lines = lay_out(["acme/a", "registry.opentofu.org/acme/random", "registry.terraform.io/acme/vault"], ABOVE_AT_80)
-    assert len(lines) == 3
-    assert len({line.index("1.0.0") for line in lines}) == 1
+def test_long_names_set_the_column_only_if_every_row_has_one():
+    long_names = ["registry.opentofu.org/acme/random", "registry.terraform.io/acme/vault"]
+    first, second = lay_out(long_names, ABOVE_AT_80)
+    assert first.index("1.0.0") == second.index("1.0.0")
+    assert lay_out(["acme/a", *long_names], ABOVE_AT_80) == ["acme/a  1.0.0", *(f"{name} 1.0.0" for name in long_names)]
