@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Sequence
-from contextlib import suppress
 from datetime import datetime
 from functools import partial
 from itertools import groupby
@@ -30,7 +29,7 @@ from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import find_expected_error, run_in_worker, wait_for_worker
 from lockwarden.tui.state import files as transitions
-from lockwarden.tui.state.advice import adopt_advice
+from lockwarden.tui.state.advice import adopt_advice, can_compare_more
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase
 
@@ -61,6 +60,7 @@ class AuditController:
         self._run: object = None
         """Token of the current audit. Events from superseded audits are ignored."""
         self._worker: Worker[None] | None = None
+        self._advice_worker: Worker[None] | None = None
         self.started_at: datetime | None = None
         """Start time of the latest audit."""
         self._tracker: ProgressTracker | None = None
@@ -141,15 +141,37 @@ class AuditController:
 
     def refresh_advice(self) -> None:
         """Call this after a reload that needs no audit, because a load has no advice."""
-        run_in_worker(self._host, self._advise, group="advice")
+        self._advice_worker = run_in_worker(self._host, self._advise_after_reload, group="advice")
+
+    async def _advise_after_reload(self) -> None:
+        try:
+            await self._advise()
+        except LockwardenError as error:
+            if not self._app.files.progress.running:  # A running audit tries again at its end.
+                self._end_early(self._run, Phase.FAILED, error)
 
     async def _advise(self) -> None:
+        """Raises LockwardenError if added hashes cannot be compared. A result does not depend on the other advice."""
         app = self._app
-        reviews = list(transitions.iter_reviews(app.files))
-        # If the repository has become unreadable, the next reload reports that.
-        with suppress(LockwardenError, OSError):
-            advised = await app.setup.repository.advise(reviews, app.session.sources, app.session.base)
-            await self._updater.apply(partial(adopt_advice, reviews=reviews, advised=advised))
+        try:
+            while True:
+                reviews = list(transitions.iter_reviews(app.files))
+                advised = await app.setup.repository.advise(reviews, app.session.sources, app.session.base)
+                await self._updater.apply(partial(adopt_advice, reviews=reviews, advised=advised))
+                # A file may have been evaluated again meanwhile.
+                if not can_compare_more(app.files):
+                    return
+        except LockwardenError:
+            if app.files.uncompared:
+                raise
+        except OSError as error:
+            if app.files.uncompared:
+                raise LockwardenError(f"cannot compare the added hashes with the other roots: {error}") from error
+
+    async def wait_for_comparison(self) -> None:
+        """After a reload that needs no audit, the comparison rarely sends a request, so quitting can wait for it."""
+        if self._app.files.uncompared:
+            await wait_for_worker(self._advice_worker)
 
     def prioritize_input(self) -> None:
         """Delay pending results so that the effect of user input is drawn first."""

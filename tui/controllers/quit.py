@@ -90,6 +90,7 @@ class QuitController:
             if not self._has_new_write(earlier_failures):
                 self._has_polled = True
                 await self._audits.stop()
+                await self._audits.wait_for_comparison()
             if not self._has_new_write(earlier_failures):
                 return True
             self._has_polled = False

@@ -1,4 +1,4 @@
-"""Add the advice from Git to finished reviews."""
+"""Add the advice from Git, and the comparison with the other roots, to finished reviews."""
 
 from collections.abc import Sequence
 
@@ -11,18 +11,28 @@ from lockwarden.tui.state.files import Files, with_sessions
 
 def adopt_advice(files: Files, reviews: Sequence[Review], advised: Sequence[Review]) -> Files:
     """Keep the decisions that the user has made meanwhile. Skip a file that a reload has evaluated again."""
-    by_path = {old.lock_file.path: (old, new) for old, new in zip(reviews, advised, strict=True) if new is not old}
-    changed = {}
+    by_path = {old.lock_file.path: (old, new) for old, new in zip(reviews, advised, strict=True)}
+    changed, compared = {}, set()
     for path, session in files.sessions.items():
         if session.review is None or session.review.lock_file.path not in by_path:
             continue
         old, new = by_path[session.review.lock_file.path]
         is_current = session.review.providers is old.providers and session.review.context is old.context
-        if is_current and new != old:
+        if is_current and new is not old and new != old:
             changed[path] = replace(session, review=new.with_decisions(session.review.decisions))
-    if not changed:
-        return files
-    return with_sessions(files, changed)
+        if is_current and _is_audited(old):
+            compared.add(path)
+    return replace(with_sessions(files, changed), uncompared=files.uncompared - compared)
+
+
+def can_compare_more(files: Files) -> bool:
+    reviews = (files.sessions[path].review for path in files.uncompared)
+    return any(review is not None and _is_audited(review) for review in reviews)
+
+
+def _is_audited(review: Review) -> bool:
+    """The comparison leaves out the providers that have no result yet."""
+    return not any(provider.is_pending for provider in review.providers)
 
 
 def remove_advice(hints: HintFacts) -> HintFacts:

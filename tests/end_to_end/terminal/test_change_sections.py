@@ -16,7 +16,6 @@ from lockwarden.tui.render.result_line import describe_older_problems, rate_resu
 from lockwarden.tui.render.run_result import state_commit_verdict
 from lockwarden.tui.review.fix_preview import FixScreen
 from lockwarden.tui.state import sections
-from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.overview import OverviewBuilder
 from lockwarden.tui.state.review_state import ReviewState
 from lockwarden.tui.state.sections import Section
@@ -96,28 +95,6 @@ def test_invalid_policy_outside_the_review_stops_the_commit(two_roots: Team) -> 
     two_roots.git("add", "--all")
     assert open_view(two_roots, "dev").overview.verdict.answer is Answer.REJECTED
     two_roots.run_hook(expected=2)
-
-
-def test_verdict_waits_until_the_added_hashes_are_compared_with_the_other_roots(project: Project, monkeypatch) -> None:
-    repository = LiveRepository.create(project, "old", "new")
-    repository.lock("network", "new")
-    build, verdicts = OverviewBuilder.build, []
-
-    def build_and_note(builder, files):
-        overview = build(builder, files)
-        if files.progress.running and not any(provider.is_pending for provider in list_providers(files)):
-            verdicts.append(overview.verdict)
-        return overview
-
-    def list_providers(files):
-        return [provider for review in iter_reviews(files) for provider in review.providers]
-
-    async def scenario(d: Driver) -> None:
-        await d.until_shown("Ready to commit")
-
-    monkeypatch.setattr(OverviewBuilder, "build", build_and_note)
-    repository.open(scenario)
-    assert set(verdicts) == {None}
 
 
 def test_fix_repairs_the_section_of_the_cursor_and_offers_everything(project: Project) -> None:

@@ -1,0 +1,122 @@
+"""The TUI has no result for added hashes until it has compared them with the other roots."""
+
+import asyncio
+from contextlib import chdir
+
+import pytest
+from end_to_end.support.commands.write_gate import PROD, REPLACED, prepare
+from end_to_end.support.repositories.fix_project import Project
+from fakes.driver import Driver, drive
+
+from lockwarden.cli.interactive.repository_facts import RepositoryOnDisk
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.values.errors import ToolError
+from lockwarden.tui.app import LockwardenApp
+from lockwarden.tui.render.run_result import state_commit_verdict
+from lockwarden.tui.state.progress import Phase
+
+
+class Comparison:
+    """Holds the comparison while `may_start` is not set, and fails it while there is an `error`."""
+
+    def __init__(self, monkeypatch):
+        self.may_start, self.is_waiting, self.error = asyncio.Event(), False, None
+        self.may_start.set()
+        advise = RepositoryOnDisk.advise
+
+        async def advise_later(*arguments):
+            self.is_waiting = not self.may_start.is_set()
+            await self.may_start.wait()
+            if self.error is not None:
+                raise self.error
+            return await advise(*arguments)
+
+        monkeypatch.setattr(RepositoryOnDisk, "advise", advise_later)
+
+
+@pytest.fixture
+def comparison(monkeypatch):
+    return Comparison(monkeypatch)
+
+
+def review_upgrade(project: Project, case: str, scenario, *, base="HEAD", settled=True):
+    """`prod` upgrades to the release that `dev` locks. Return the exit code and the printed verdict."""
+    roots = prepare(project, case)
+    project.write({PROD: project.render(REPLACED if case == "replaced" else "new")})
+    with chdir(project.directory):
+        app = LockwardenApp(project.build_setup(roots.world, "prod", base=base))
+        return drive(app, scenario, settled=settled), state_commit_verdict(app.files).text
+
+
+def save_comment(project: Project) -> None:
+    project.write({PROD: project.read_lock("prod") + "# A note\n"})
+
+
+@pytest.mark.parametrize(("base", "code"), [("HEAD", 3), (None, 0)])
+def test_cancelled_comparison_gives_no_verdict(project: Project, comparison, base, code):
+    comparison.may_start.clear()
+
+    async def scenario(d: Driver):
+        await d.until(lambda: comparison.is_waiting)
+        assert (d.view.overview.verdict, d.view.overview.summary.attention) == (None, Attention.PENDING)
+        await d.press("escape")
+        await d.settle()
+        assert (d.view.overview.verdict, d.view.overview.summary.attention) == (None, Attention.INCOMPLETE)
+        await d.press("q")
+
+    assert review_upgrade(project, "replaced", scenario, base=base, settled=False) == (code, "")
+
+
+@pytest.mark.parametrize(("case", "code"), [("replaced", 1), ("agrees", 0)])
+def test_quitting_waits_for_the_comparison_after_a_reload(project: Project, comparison, case, code):
+    async def scenario(d: Driver):
+        comparison.may_start.clear()
+        save_comment(project)
+        d.hit("q")
+        await d.until(lambda: comparison.is_waiting)
+        assert (d.phase(), d.view.overview.verdict) == (Phase.FINISHED, None)
+        comparison.may_start.set()
+
+    exit_code, verdict = review_upgrade(project, case, scenario)
+    assert (exit_code, verdict.startswith("Ready")) == (code, case == "agrees")
+
+
+def test_file_that_is_saved_during_the_comparison_is_compared_again(project: Project, comparison):
+    comparison.may_start.clear()
+
+    async def scenario(d: Driver):
+        await d.until(lambda: comparison.is_waiting)
+        save_comment(project)
+        await d.app.loader.poll()
+        comparison.may_start.set()
+        await d.settle()
+        await d.press("q")
+
+    assert review_upgrade(project, "replaced", scenario, settled=False)[0] == 1
+
+
+@pytest.mark.parametrize(("after_reload", "error"), [(False, ToolError("broken")), (True, OSError("broken"))])
+def test_failed_comparison_does_not_pass(project: Project, comparison, after_reload, error):
+    if not after_reload:
+        comparison.error = error
+
+    async def scenario(d: Driver):
+        if after_reload:
+            comparison.error = error
+            save_comment(project)
+            await d.app.loader.poll()
+            await d.settle()
+        assert d.phase() is Phase.FAILED
+        await d.press("q")
+
+    assert review_upgrade(project, "replaced", scenario) == (3, "")
+
+
+def test_failed_advice_does_not_matter_without_added_hashes(project: Project, comparison):
+    comparison.error = ToolError("broken")
+
+    async def scenario(d: Driver):
+        assert d.phase() is Phase.FINISHED
+        await d.press("q")
+
+    assert drive(LockwardenApp(prepare(project, "agrees").open_tui()), scenario) == 0
