@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from datetime import datetime
 from functools import partial
 from itertools import groupby
@@ -38,6 +39,8 @@ _INPUT_PRIORITY_SECONDS: Final = 0.1
 """How long results are delayed after a key or click, so that its effect is drawn first."""
 _MAX_REDRAW_SECONDS: Final = 0.5
 """The longest that continuous input can delay results."""
+_MAX_QUIT_SECONDS: Final = 3.0
+"""The comparison can send requests, and a source that does not respond must not keep the user in the TUI."""
 _FLUSH_GROUP: Final = "results"
 
 _QueuedEvent: TypeAlias = tuple[ClientSettings, AuditEvent]
@@ -146,6 +149,7 @@ class AuditController:
     async def _advise_after_reload(self) -> None:
         try:
             await self._advise()
+            await self._updater.apply(transitions.finish_stopped_audit)
         except LockwardenError as error:
             if not self._app.files.progress.running:  # A running audit tries again at its end.
                 self._end_early(self._run, Phase.FAILED, error)
@@ -169,9 +173,12 @@ class AuditController:
                 raise LockwardenError(f"cannot compare the added hashes with the other roots: {error}") from error
 
     async def wait_for_comparison(self) -> None:
-        """After a reload that needs no audit, the comparison rarely sends a request, so quitting can wait for it."""
-        if self._app.files.uncompared:
-            await wait_for_worker(self._advice_worker)
+        """Wait briefly for the comparison after a reload, so that a user who saves and quits gets a result."""
+        if not self._app.files.uncompared or self._advice_worker is None or self._advice_worker.is_finished:
+            return
+        self._app.show_message("comparing the added hashes with the other roots before quitting…")
+        with suppress(TimeoutError):
+            await asyncio.wait_for(wait_for_worker(self._advice_worker), _MAX_QUIT_SECONDS)
 
     def prioritize_input(self) -> None:
         """Delay pending results so that the effect of user input is drawn first."""

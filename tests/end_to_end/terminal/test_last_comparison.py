@@ -6,7 +6,7 @@ from contextlib import chdir
 import pytest
 from end_to_end.support.commands.write_gate import PROD, REPLACED, prepare
 from end_to_end.support.repositories.fix_project import Project
-from fakes.driver import Driver, drive
+from fakes.driver import PATIENCE, Driver, drive
 
 from lockwarden.cli.interactive.repository_facts import RepositoryOnDisk
 from lockwarden.core.reports.model.concerns import Attention
@@ -14,6 +14,8 @@ from lockwarden.core.values.errors import ToolError
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.render.run_result import state_commit_verdict
 from lockwarden.tui.state.progress import Phase
+
+QUIT_SECONDS = "lockwarden.tui.controllers.audit._MAX_QUIT_SECONDS"
 
 
 class Comparison:
@@ -52,8 +54,8 @@ def save_comment(project: Project) -> None:
     project.write({PROD: project.read_lock("prod") + "# A note\n"})
 
 
-@pytest.mark.parametrize(("base", "code"), [("HEAD", 3), (None, 0)])
-def test_cancelled_comparison_gives_no_verdict(project: Project, comparison, base, code):
+@pytest.mark.parametrize("base", ["HEAD", None])
+def test_cancelled_comparison_gives_no_verdict(project: Project, comparison, base):
     comparison.may_start.clear()
 
     async def scenario(d: Driver):
@@ -64,11 +66,13 @@ def test_cancelled_comparison_gives_no_verdict(project: Project, comparison, bas
         assert (d.view.overview.verdict, d.view.overview.summary.attention) == (None, Attention.INCOMPLETE)
         await d.press("q")
 
-    assert review_upgrade(project, "replaced", scenario, base=base, settled=False) == (code, "")
+    assert review_upgrade(project, "replaced", scenario, base=base, settled=False) == (3, "")
 
 
 @pytest.mark.parametrize(("case", "code"), [("replaced", 1), ("agrees", 0)])
-def test_quitting_waits_for_the_comparison_after_a_reload(project: Project, comparison, case, code):
+def test_quitting_waits_for_the_comparison_after_a_reload(project: Project, comparison, monkeypatch, case, code):
+    monkeypatch.setattr(QUIT_SECONDS, PATIENCE)
+
     async def scenario(d: Driver):
         comparison.may_start.clear()
         save_comment(project)
@@ -79,6 +83,17 @@ def test_quitting_waits_for_the_comparison_after_a_reload(project: Project, comp
 
     exit_code, verdict = review_upgrade(project, case, scenario)
     assert (exit_code, verdict.startswith("Ready")) == (code, case == "agrees")
+
+
+def test_quitting_gives_up_on_a_comparison_that_stalls(project: Project, comparison, monkeypatch):
+    monkeypatch.setattr(QUIT_SECONDS, 0.01)
+
+    async def scenario(d: Driver):
+        comparison.may_start.clear()
+        save_comment(project)
+        d.hit("q")
+
+    assert review_upgrade(project, "replaced", scenario) == (3, "")
 
 
 def test_file_that_is_saved_during_the_comparison_is_compared_again(project: Project, comparison):
@@ -110,6 +125,20 @@ def test_failed_comparison_does_not_pass(project: Project, comparison, after_rel
         await d.press("q")
 
     assert review_upgrade(project, "replaced", scenario) == (3, "")
+
+
+def test_failure_ends_once_a_reload_has_compared_the_hashes(project: Project, comparison):
+    comparison.error = ToolError("broken")
+
+    async def scenario(d: Driver):
+        comparison.error = None
+        save_comment(project)
+        await d.app.loader.poll()
+        await d.settle()
+        assert (d.phase(), d.app.session.failure) == (Phase.FINISHED, None)
+        await d.press("q")
+
+    assert review_upgrade(project, "agrees", scenario)[0] == 0
 
 
 def test_failed_advice_does_not_matter_without_added_hashes(project: Project, comparison):
