@@ -6,13 +6,17 @@ from contextlib import chdir
 import pytest
 from end_to_end.support.commands.write_gate import PROD, REPLACED, prepare
 from end_to_end.support.repositories.fix_project import Project
+from end_to_end.support.tui.tui_state import audit_in_tui_state
 from fakes.driver import PATIENCE, Driver, drive
+from msgspec.structs import replace
 
 from lockwarden.cli.interactive.repository_facts import RepositoryOnDisk
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values.errors import ToolError
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.render.run_result import state_commit_verdict
+from lockwarden.tui.state import files as transitions
+from lockwarden.tui.state.advice import adopt_advice, can_compare_more
 from lockwarden.tui.state.progress import Phase
 
 QUIT_SECONDS = "lockwarden.tui.controllers.audit._MAX_QUIT_SECONDS"
@@ -149,3 +153,51 @@ def test_failed_advice_does_not_matter_without_added_hashes(project: Project, co
         await d.press("q")
 
     assert drive(LockwardenApp(prepare(project, "agrees").open_tui()), scenario) == 0
+
+
+class TestWhichFilesAreCompared:
+    @pytest.fixture
+    def files(self, project: Project):
+        """`prod` adds hashes and is audited, but not compared."""
+        roots = prepare(project, "agrees", is_selected=True)
+        project.write({PROD: project.render("new")})
+        with chdir(project.directory):
+            audited = audit_in_tui_state(roots.open_tui())
+        assert not audited.uncompared
+        files = transitions.require_comparison(audited, audited.sessions)
+        assert [path.parent.name for path in files.uncompared] == ["prod"]
+        return files
+
+    def compare(self, files, state=None):
+        reviews = list(transitions.iter_reviews(state or files))
+        return adopt_advice(files, reviews, reviews)
+
+    def test_result_for_another_file_changes_nothing(self, files):
+        others = {path: session for path, session in files.sessions.items() if path not in files.uncompared}
+        assert transitions.require_comparison(files, others).uncompared == files.uncompared
+
+    def test_file_that_no_longer_adds_hashes_needs_no_comparison(self, files):
+        (unchanged,) = (session for path, session in files.sessions.items() if path not in files.uncompared)
+        assert not transitions.require_comparison(files, dict.fromkeys(files.uncompared, unchanged)).uncompared
+
+    def test_comparison_counts_only_for_the_results_that_it_has_seen(self, files):
+        (path,) = files.uncompared
+        session = files.sessions[path]
+        review = replace(session.review, context=replace(session.review.context))
+        reloaded = transitions.with_sessions(files, {path: replace(session, review=review)})
+        assert not self.compare(files).uncompared
+        assert can_compare_more(self.compare(reloaded, files))
+
+    def test_file_without_a_result_is_compared_later(self, files):
+        pending = self.compare(transitions.restart_audit(files))
+        assert (pending.uncompared, can_compare_more(pending)) == (files.uncompared, False)
+
+    def test_only_a_stopped_audit_that_lacks_nothing_finishes_after_a_reload(self, files):
+        def finish(state, phase):
+            return transitions.finish_stopped_audit(transitions.end_audit(state, phase)).progress.phase
+
+        compared = self.compare(files)
+        assert finish(compared, Phase.CANCELLED) is Phase.FINISHED
+        assert finish(compared, Phase.RUNNING) is Phase.RUNNING
+        assert finish(files, Phase.CANCELLED) is Phase.CANCELLED
+        assert finish(transitions.restart_audit(compared), Phase.CANCELLED) is Phase.CANCELLED
