@@ -38,7 +38,7 @@ from lockwarden.core.review.mirrors.groups import GroupKind, find_difference
 from lockwarden.core.review.mirrors.unselected import verify_unselected_package
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, RequiredPlatforms
 from lockwarden.core.review.own_builds import unused_platforms
-from lockwarden.core.review.own_builds.builds_to_approve import iter_mismatched_builds
+from lockwarden.core.review.own_builds.builds_to_approve import iter_mismatched_builds, list_unapproved_successors
 from lockwarden.core.review.review import find_unused_mismatches
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import ClientSettings, Hash, ProblemCode, Severity
@@ -259,3 +259,14 @@ class TestAnotherPlatformsArchive:
         context = make_review_context(approvals=[replace(approval(zh("linux_amd64")), platform=approved_for)])
         problem = verify_unselected_package(evaluate(), self.AS_MAC.packages[0], frozenset(LOCKED), context)
         assert (problem is None) is passes
+
+
+@pytest.mark.parametrize(
+    ("approved_for", "version", "expected"),
+    [(LINUX, "1.2.4", [LINUX]), (None, "1.2.4", [LINUX]), (DARWIN, "1.2.4", []), (LINUX, "1.2.3", [])],
+)
+def test_next_version_needs_an_approval_where_the_old_one_may_have_had_one(approved_for, version, expected):
+    context = make_review_context(approvals=[approve("own", approved_for)])
+    old, new = entry(h1("own")), entry(h1("next"), version=version)
+    builds = list_unapproved_successors(old, new, audit(ORIGIN, serve({LINUX: "next"})), context)
+    assert [build.platform for build in builds] == expected

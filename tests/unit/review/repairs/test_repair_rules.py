@@ -1,16 +1,17 @@
 """A bad hash is surplus only if every published package is locked."""
 
 import pytest
-from builders.audits import DARWIN, LINUX, audit, h1, make_source_result, origin_with, zh
+from builders.audits import DARWIN, LINUX, MIRROR, audit, h1, make_source_result, origin_with, zh
 from builders.conflicts import conflict_markers, make_conflict, review_conflict_sides
 from builders.reviews import HEADER, entry, entry_text
+from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review.evaluation.entry import review_provider
-from lockwarden.core.review.repairs.outgoing_entries import infer_h1_platforms
+from lockwarden.core.review.repairs.outgoing_entries import count_unknown_h1, infer_h1_platforms
 from lockwarden.core.review.repairs.repair_rules import find_replaced_platforms
 from lockwarden.core.review.verdicts.reasons import ReasonKind
-from lockwarden.core.values import ClientSettings
+from lockwarden.core.values import ClientSettings, ProblemCode, Severity
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.hints import Action, suggests
 from lockwarden.core.values.platforms import Platform
@@ -49,3 +50,15 @@ def test_platforms_are_not_inferred_while_a_zh_is_unchecked() -> None:
     outage = audit(make_source_result(outcome=Outcome.NO_ANSWER, detail="timed out"))
     provider = review_provider(entry(zh("linux_amd64")), outage, settings=ClientSettings(), platforms=frozenset())
     assert infer_h1_platforms(provider) is None
+
+
+def test_platforms_are_inferred_only_if_nothing_could_show_a_swapped_package() -> None:
+    def evaluate(*mirrors):
+        audited = audit(origin_with(listed_too=[LINUX]), *mirrors)
+        locked = entry(zh("linux_amd64"), h1("linux_amd64"))
+        return review_provider(locked, audited, settings=ClientSettings(), platforms=frozenset())
+
+    error = Problem(code=ProblemCode.VERSION_DENIED, severity=Severity.ERROR, message="denied")
+    providers = evaluate(), evaluate(make_source_result(MIRROR)), replace(evaluate(), problems=(error,))
+    assert list(map(infer_h1_platforms, providers)) == [{LINUX}, None, None]
+    assert list(map(count_unknown_h1, providers)) == [0, 1, 1]
