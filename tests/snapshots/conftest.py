@@ -11,7 +11,7 @@ from fakes.lazy_rendering import render_on_demand, share_styles
 
 from lockwarden.tui.app import LockwardenApp
 
-SNAPSHOT_PYTHON = (3, 11)
+SNAPSHOT_PYTHON = (3, 14)
 
 
 @pytest.fixture(autouse=True)
