@@ -1,7 +1,5 @@
 """An HTTPS registry on loopback that serves arbitrary responses."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import ssl

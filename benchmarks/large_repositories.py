@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final
 
 from benchmarks.processes import LOCKWARDEN, Usage
 from benchmarks.releases import PLATFORMS, ProviderSet, Release
@@ -32,7 +32,7 @@ approval "{address}" {{
 }}
 """
 
-_Command: TypeAlias = Callable[[], Usage]
+type _Command = Callable[[], Usage]
 
 
 def measure_large_repositories(runner: Runner) -> Iterator[Row]:

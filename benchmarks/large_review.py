@@ -6,8 +6,6 @@ A line that starts with `freeze` has the seconds for which the event loop was bl
 The line that starts with `finished` has the monotonic clock's time when the last result was drawn.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sys

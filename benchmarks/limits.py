@@ -3,8 +3,6 @@
 Each scenario runs one command against a server on loopback. Memory is the peak of the largest process.
 """
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import io

@@ -36,7 +36,7 @@ class Usage:
     peak_bytes: int
     """The peak resident memory of the largest process."""
     downloads: int = 0
-    baseline: "Usage | None" = None
+    baseline: Usage | None = None
     """The same command in the same round, run with the release given by `--baseline`."""
 
 

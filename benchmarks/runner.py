@@ -4,14 +4,11 @@ import shutil
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TypeVar
 
 from benchmarks.machine import PEERS
 from benchmarks.processes import LOCKWARDEN, Usage, create_environment, run
 from benchmarks.releases import ProviderSet, Release
 from benchmarks.server import Registry
-
-_Result = TypeVar("_Result")
 
 
 @dataclass
@@ -59,7 +56,9 @@ class Runner:
                     runs[name].append(replace(usage, baseline=baseline))
         return runs
 
-    def repeat_with_baseline(self, command: Callable[[], _Result], round_number: int) -> tuple[_Result, _Result | None]:
+    def repeat_with_baseline[Result](
+        self, command: Callable[[], Result], round_number: int
+    ) -> tuple[Result, Result | None]:
         """Return the result of this release, and that of the baseline if there is one."""
         if self.baseline is None:
             return command(), None
@@ -70,7 +69,7 @@ class Runner:
         baseline_result = self._run_with(self.baseline, command)
         return command(), baseline_result
 
-    def _run_with(self, program: str, command: Callable[[], _Result]) -> _Result:
+    def _run_with[Result](self, program: str, command: Callable[[], Result]) -> Result:
         self.program = program
         try:
             return command()

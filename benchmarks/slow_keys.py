@@ -1,7 +1,5 @@
 """Build small RSA keys that gpg is slow to import, because the exponent is as large as the modulus."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import random

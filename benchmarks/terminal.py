@@ -1,7 +1,5 @@
 """Measure the time until a text is shown, and the TUI's key latency, in a pseudo-terminal."""
 
-from __future__ import annotations
-
 import os
 import pty
 import select

@@ -3,8 +3,6 @@
 Isolated mode stops Python from importing modules from the current directory or PYTHONPATH.
 """
 
-from __future__ import annotations
-
 import sys
 
 from lockwarden.cli.start import main

@@ -5,8 +5,6 @@ cannot undo what Python imported at startup, which is why `core/cli_config/base_
 `--base` is used.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 

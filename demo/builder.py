@@ -82,7 +82,7 @@ def build_servers(scenarios: Iterable[DemoScenario]) -> World:
 def _load_scenarios(record_file: Path) -> tuple[DemoScenario, ...] | None:
     try:
         return _build_scenarios(Record.from_json(record_file.read_text(encoding="utf-8")))
-    except (OSError, ValueError, KeyError):
+    except OSError, ValueError, KeyError:
         # Missing, or saved by another version of the demo.
         return None
 

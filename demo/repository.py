@@ -69,7 +69,7 @@ def commit_all(top: Path, search_path: str) -> None:
     try:
         for arguments in commands:
             subprocess.run((*git, *arguments), cwd=top, env=environ, check=True, capture_output=True, timeout=30)
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         shutil.rmtree(top / ".git", ignore_errors=True)
 
 

@@ -3,8 +3,6 @@
 Private keys are never saved, so a replay cannot sign new documents.
 """
 
-from __future__ import annotations
-
 import base64
 import binascii
 import hashlib

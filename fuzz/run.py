@@ -4,8 +4,6 @@ Needs atheris, which `make fuzz` installs in a separate environment. An input th
 ends the run and is saved as build/fuzz/TARGET/crash-* or timeout-*.
 """
 
-from __future__ import annotations
-
 import shutil
 import sys
 from pathlib import Path

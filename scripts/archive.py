@@ -8,8 +8,6 @@ archive.py pack ARCHIVE DIRECTORY    create the archive from a directory
 archive.py add ARCHIVE NAME FILE...  add files, such as fuzzer findings, under the directory NAME
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable
 from pathlib import Path

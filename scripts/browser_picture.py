@@ -1,7 +1,5 @@
 """Take a screenshot of the demo in Chromium: browser_picture.py DIRECTORY"""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import itertools

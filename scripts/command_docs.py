@@ -1,7 +1,5 @@
 """Collect the commands and options for the man page and the reference."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

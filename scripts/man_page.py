@@ -1,7 +1,5 @@
 """Generate the man page: python scripts/man_page.py docs/lockwarden.1"""
 
-from __future__ import annotations
-
 import inspect
 import sys
 from collections.abc import Iterable, Iterator

@@ -3,8 +3,6 @@
 The packages are served by an in-memory OCI registry.
 """
 
-from __future__ import annotations
-
 import hashlib
 import io
 import json

@@ -3,8 +3,6 @@
 organisation_page.py DIRECTORY [--keep]   write organisation.png and, with --keep, organisation.html
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import subprocess

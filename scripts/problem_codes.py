@@ -1,7 +1,5 @@
 """Generate the problem code reference, with an index and a page for each topic: python scripts/problem_codes.py docs"""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from pathlib import Path

@@ -3,8 +3,6 @@
 The keys, signatures and repository are real. The servers are in memory, as in the demo.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,5 @@
 """Generate the command reference: python scripts/reference_page.py docs/reference.md"""
 
-from __future__ import annotations
-
 import inspect
 import re
 import sys

@@ -6,8 +6,6 @@ wheel are reproducible: timestamps come from the commit, owners are cleared, and
 With REPOSITORY_URL, relative links in the packaged README and SARIF's help links point to that commit.
 """
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import io
@@ -76,8 +74,7 @@ def _run_git(*args: str) -> bytes:
 
 def _extract(archive: bytes, folder: Path) -> Path:
     with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
-        tar.extraction_filter = getattr(tarfile, "data_filter", None)  # Python has it since 3.11.4.
-        tar.extractall(folder)  # noqa: S202 - the archive was made from this repository
+        tar.extractall(folder, filter="data")
     return folder
 
 

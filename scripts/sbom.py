@@ -4,8 +4,6 @@ The requirements provide package digests. The installed environment provides lic
 A package that appears in only one of them is an error.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

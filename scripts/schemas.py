@@ -4,8 +4,6 @@ Class and field docstrings become descriptions. Objects allow additional propert
 without a new schema version.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import json

@@ -3,8 +3,6 @@
 Usage: python scripts/screenshots.py DIRECTORY
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -3,8 +3,6 @@
 The policy trusts only one of the keys. Both are fixed so that the screenshot is reproducible.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

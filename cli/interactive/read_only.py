@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn, get_protocol_members
 
 from msgspec.structs import replace
 
@@ -47,7 +47,7 @@ class _ReadOnlyProxy:
     """Exposes the members of a port that its reader protocol declares. Any other method raises ReadOnlyError."""
 
     def __init__(self, port: object, reader: type) -> None:
-        vars(self).update(_port=port, _allowed={*vars(reader), *reader.__annotations__})
+        vars(self).update(_port=port, _allowed=get_protocol_members(reader))
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._port, name) if name in self._allowed else _reject_write

@@ -247,7 +247,7 @@ def read_size(option: str, text: str) -> int:
     unit = value[-1:] if value[-1:] in _UNITS else ""
     try:
         size = int(float(value.removesuffix(unit)) * _UNITS[unit])
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         size = 0
     if size <= 0:
         raise InputError(f"{option}: “{text}” is not a valid size", hint="use a value such as 500MB or 20GB")

@@ -1,7 +1,7 @@
 """Run audits with progress output and signal handling. A hook that audits nothing imports none of that."""
 
 from collections.abc import Callable, Coroutine, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -10,8 +10,6 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
-
-_Result = TypeVar("_Result")
 
 
 def run_audits(loaded: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime) -> RunResult:
@@ -23,9 +21,9 @@ def run_audits(loaded: Sequence[LoadedLockFile], options: AuditOptions, runtime:
         return run_interruptible(audit_files(loaded, options, runtime, report))
 
 
-def run_with_progress(
-    work: Callable[[Runtime], Coroutine[Any, Any, _Result]], runtime: Runtime, *, offers_deferral: bool = False
-) -> _Result:
+def run_with_progress[Result](
+    work: Callable[[Runtime], Coroutine[Any, Any, Result]], runtime: Runtime, *, offers_deferral: bool = False
+) -> Result:
     """Run asynchronous work to completion, with progress on stderr."""
     from lockwarden.cli.shared.progress import show_progress
 

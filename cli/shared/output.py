@@ -85,7 +85,7 @@ def inspect_stream(stream: TextIO | None) -> OutputTarget:
         return OutputTarget()
     try:
         terminal, mode = stream.isatty(), os.fstat(stream.fileno()).st_mode
-    except (OSError, ValueError):  # Closed, or has no file descriptor.
+    except OSError, ValueError:  # Closed, or has no file descriptor.
         terminal, mode = False, 0
     columns = shutil.get_terminal_size().columns if terminal else None
     return OutputTarget(
@@ -173,7 +173,7 @@ def is_stderr_captured_separately() -> bool:
         return False
     try:
         return not os.path.sameopenfile(sys.stdout.fileno(), sys.stderr.fileno())
-    except (AttributeError, OSError, ValueError):  # A stream is missing, is closed or has no file descriptor.
+    except AttributeError, OSError, ValueError:  # A stream is missing, is closed or has no file descriptor.
         return True
 
 

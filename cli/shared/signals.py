@@ -8,9 +8,8 @@ import threading
 from collections.abc import Coroutine, Iterator
 from contextlib import contextmanager
 from types import FrameType
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
-_Result = TypeVar("_Result")
 SIGNAL_EXIT_BASE: Final = 128
 """A process terminated by a signal exits with this value plus the signal number."""
 SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
@@ -55,13 +54,13 @@ def defer_signals() -> Iterator[list[int]]:
         raise SystemExit(SIGNAL_EXIT_BASE + received[0])
 
 
-def run_interruptible(main: Coroutine[Any, Any, _Result]) -> _Result:
+def run_interruptible[Result](main: Coroutine[Any, Any, Result]) -> Result:
     """Run a coroutine. On a signal, cancel it, wait for its cleanup and raise SystemExit."""
     import asyncio
 
     received: list[int] = []
 
-    async def run_with_handlers() -> _Result:
+    async def run_with_handlers() -> Result:
         task = asyncio.current_task()
         loop = asyncio.get_running_loop()
 

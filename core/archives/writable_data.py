@@ -19,7 +19,7 @@ def find_writable_data(head: bytes) -> int:
     """Return the file offset of the first writable segment, or 0 if the headers are unknown or incomplete."""
     try:
         return min(_list_writable_offsets(head), default=0)
-    except (struct.error, OverflowError):
+    except struct.error, OverflowError:
         return 0
 
 

@@ -180,5 +180,5 @@ def _format_timestamp(seconds: float) -> str:
 def _parse_host(url: str) -> str:
     try:
         return get_url_host(httpx.URL(url))
-    except (httpx.InvalidURL, ValueError):
+    except httpx.InvalidURL, ValueError:
         return ""

@@ -1,7 +1,5 @@
 """Check a registry's key files for unusable, expired and unused keys."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Collection, Iterator
 from pathlib import Path

@@ -39,7 +39,7 @@ def normalize_request_url(url: str) -> str:
     url = url.removesuffix(RELEASE_DATES_QUERY)
     try:
         return str(httpx.URL(url).copy_with(fragment=None))
-    except (httpx.InvalidURL, UnicodeError):
+    except httpx.InvalidURL, UnicodeError:
         return url
 
 

@@ -199,7 +199,7 @@ def _is_allowed_url(text: str) -> bool:
     try:
         url = parse_http_url(text)
         return not find_url_violation(url, frozenset({get_url_host(url)}))
-    except (httpx.InvalidURL, ValueError):
+    except httpx.InvalidURL, ValueError:
         return False
 
 

@@ -72,7 +72,7 @@ class ParserTableCache(Struct, frozen=True, kw_only=True):
             sealed = key.seal(purpose, marshal.dumps(pickle.loads(saved.getvalue())))  # noqa: S301 - saved just now
             make_private_directory(self.directory)
             write_cache_file(self.directory / _FILE, sealed)
-        except (OSError, ValueError):  # ValueError: a later version's tables may not be plain data
+        except OSError, ValueError:  # ValueError: a later version's tables may not be plain data
             return
 
 

@@ -3,14 +3,13 @@
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Final, Generic, Self, TypeVar
+from typing import Final, Self
 
 from lockwarden.core.cache.package_files import READ_SIZE, IncomingFile
 from lockwarden.core.system.blocking import run_in_thread
 from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 
-_T = TypeVar("_T")
 _FULL_CACHE_HINT: Final = Hint(
     "free up space in the cache directory (`XDG_CACHE_HOME`), or use `--no-cache`", Action.FREE_CACHE_SPACE
 )
@@ -20,7 +19,7 @@ _FULL_TEMP_DIR_HINT: Final = Hint(
 )
 
 
-class IncomingPackage(Generic[_T]):
+class IncomingPackage[T]:
     """A download in progress. Received bytes survive an interrupted attempt, so that it can resume."""
 
     def __init__(
@@ -28,7 +27,7 @@ class IncomingPackage(Generic[_T]):
         *,
         limit: int,
         open_file: Callable[[], IncomingFile],
-        keep: Callable[[IncomingFile, int], Awaitable[_T]],
+        keep: Callable[[IncomingFile, int], Awaitable[T]],
         temp_dir: Path | None = None,
     ) -> None:
         """`limit` is the maximum package size in bytes. `open_file` may raise OSError.
@@ -100,7 +99,7 @@ class IncomingPackage(Generic[_T]):
             await run_in_thread(file.add, data)
         self.size += len(data)
 
-    async def finish(self) -> _T:
+    async def finish(self) -> T:
         """Store and inspect the complete package. Raises NoAnswerError if it cannot be stored."""
         file = self._file
         if file is None:

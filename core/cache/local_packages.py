@@ -8,7 +8,7 @@ import os
 import shutil
 from collections.abc import Callable
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 from msgspec import Struct
@@ -22,7 +22,6 @@ from lockwarden.core.values.archive_faults import ArchiveFault, package_code
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, NoAnswerError, Stage
 from lockwarden.core.values.hashes import zh_of_digest
 
-_T = TypeVar("_T")
 _GIB: Final = 1024 * 1024 * 1024
 
 
@@ -98,7 +97,7 @@ class LocalPackageReader(Struct, frozen=True, kw_only=True):
 
             return unpack_archive(copied.file, directory, kind, limits=self.limits.archive, stop=stop)
 
-    def read(self, zh: Hash, reader: Callable[[int, Callable[[], bool]], _T], stop: Callable[[], bool]) -> _T | None:
+    def read[T](self, zh: Hash, reader: Callable[[int, Callable[[], bool]], T], stop: Callable[[], bool]) -> T | None:
         """Apply `reader` to a verified copy of a stored package. Return None if it is unavailable."""
         try:
             with OpenFile(self.locate(zh), follow=False) as file:

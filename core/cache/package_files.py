@@ -3,6 +3,8 @@
 These functions block and run in threads. Files are named after their SHA-256, appear atomically and never change.
 """
 
+from __future__ import annotations
+
 import contextlib
 import errno
 import hashlib

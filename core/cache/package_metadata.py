@@ -4,8 +4,6 @@ Entries take a few hundred bytes and outlive the packages. They describe an arch
 still serves it. Each is authenticated with the user's key. Corrupt, forged, foreign and outdated entries are ignored.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections.abc import Mapping
@@ -84,7 +82,7 @@ class PackageMetadataCache:
             file = open_to_read(self._directory / zh.value, follow=False)
             with os.fdopen(file, "rb") as stream:
                 sealed = stream.read(MAX_SIZE + 1)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
         content = self._key.unseal(self._purpose, sealed)
         if content is None:
@@ -93,7 +91,7 @@ class PackageMetadataCache:
         try:
             record = _DECODER.decode(content)
             return record.to_package() if record.zh == zh.value else None
-        except (msgspec.DecodeError, ValueError, OverflowError):
+        except msgspec.DecodeError, ValueError, OverflowError:
             return None
 
     def find_by_h1(self, h1_hashes: frozenset[Hash]) -> dict[Hash, tuple[Hash, ...]]:

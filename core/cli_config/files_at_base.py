@@ -130,7 +130,7 @@ def _read_working_copy(path: Path) -> bytes | None:
     """Return the file's contents, None if it is missing, or empty bytes if it is unreadable."""
     try:
         return ON_DISK.read(path)
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None
-    except (OSError, ValueError, SyntaxProblem):
+    except OSError, ValueError, SyntaxProblem:
         return b""

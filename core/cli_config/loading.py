@@ -71,7 +71,7 @@ class _Loader:
         path = Path(main.path)
         try:
             data = self._files.read(path)
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             if main.variable:
                 self._warn(
                     path,
@@ -98,7 +98,7 @@ class _Loader:
             names = sorted(
                 (name for name in self._files.list_names(directory) if name.endswith(CONFIG_SUFFIXES)), key=os.fsencode
             )
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             return []
         except OSError as error:
             message = f"cannot read the CLI configuration directory{_format_reason(error)}"
@@ -200,7 +200,7 @@ def _describe_missing_mirror(name: str, path: str) -> str:
 def _may_exist(path: str) -> bool:
     try:
         os.stat(path)  # noqa: PTH116 - the value may not be a valid path
-    except (FileNotFoundError, NotADirectoryError, ValueError):
+    except FileNotFoundError, NotADirectoryError, ValueError:
         return False
     except OSError:
         return True

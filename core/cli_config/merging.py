@@ -11,7 +11,7 @@
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Final, Protocol, TypeVar
+from typing import Final, Protocol
 
 from lockwarden.core.cli_config.credentials.tokens import TOKEN_VARIABLE_PREFIX, parse_token_variable
 from lockwarden.core.cli_config.parser import installation, oci_blocks
@@ -36,10 +36,6 @@ MAY_BREAK_VARIABLE: Final = "TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE"
 RETRY_VARIABLE: Final = "TF_REGISTRY_DISCOVERY_RETRY"
 TIMEOUT_VARIABLE: Final = "TF_REGISTRY_CLIENT_TIMEOUT"
 _POSITIVE: Final = LazyPattern(r"\+?0*([1-9][0-9]{0,6})")
-T = TypeVar("T")
-
-
-_B = TypeVar("_B", HostServices, ServiceCredentials)
 
 
 class _HasOrigin(Protocol):
@@ -88,11 +84,11 @@ def merge_settings(
     )
 
 
-def _collect(files: Iterable[FileSettings], select: Callable[[FileSettings], Iterable[T]]) -> tuple[T, ...]:
+def _collect[T](files: Iterable[FileSettings], select: Callable[[FileSettings], Iterable[T]]) -> tuple[T, ...]:
     return tuple(value for file in files for value in select(file))
 
 
-def _keep_last(values: Iterable[T], label: Callable[[T], str]) -> tuple[T, ...]:
+def _keep_last[T](values: Iterable[T], label: Callable[[T], str]) -> tuple[T, ...]:
     """Deduplicate by label, keeping the value and position of the last occurrence."""
     by_label: dict[str, T] = {}
     for value in values:
@@ -161,9 +157,9 @@ def _find_ignored_variables(environ: Mapping[str, str]) -> Iterable[IgnoredSetti
             )
 
 
-def _check_duplicate_hosts(blocks: Sequence[_B]) -> Iterable[Diagnostic]:
+def _check_duplicate_hosts[B: (HostServices, ServiceCredentials)](blocks: Sequence[B]) -> Iterable[Diagnostic]:
     """Warn about different labels that normalize to the same host."""
-    by_host: dict[Hostname, _B] = {}
+    by_host: dict[Hostname, B] = {}
     for block in blocks:
         other = block if block.hostname is None else by_host.setdefault(block.hostname, block)
         if other is not block:

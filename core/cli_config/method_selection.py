@@ -58,5 +58,5 @@ def serves_provider(
 def _is_directory(path: PurePath) -> bool:
     try:
         return Path(path).is_dir()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False

@@ -1,5 +1,7 @@
 """The steps for a change to the policy or the approvals that need no network. Every run with a base takes them."""
 
+from __future__ import annotations
+
 import os
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
@@ -53,7 +55,7 @@ def _is_only_governed(file: LoadedLockFile, affected: AffectedRoots) -> bool:
 
 def find_rule_edits(
     lock_files: Iterable[str], searched: Iterable[str], finder: ContextFinder, find_files: _FindFiles
-) -> "RuleComparison | None":
+) -> RuleComparison | None:
     """Compare the rules of the lock files, and those in the `searched` directories. Return None if none is edited.
 
     Raises InputError if the change makes a policy or the approvals invalid.

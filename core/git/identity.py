@@ -31,7 +31,7 @@ def read_git_identity(directory: Path, environ: Mapping[str, str]) -> str:
         git = Git.create(directory, environ)
         author_git = replace(git, environ=build_git_environment(environ, extra=_AUTHOR_VARIABLES))
         result = author_git.run("var", "GIT_AUTHOR_IDENT", operation=_IDENTITY_OPERATION)
-    except (GitError, ToolError):
+    except GitError, ToolError:
         return ""
     match = _IDENTITY.fullmatch(result.stdout.decode("utf-8", "replace"))
     return escape_controls(match[1])[:_MAX_LENGTH] if result.exit_code == 0 and match else ""

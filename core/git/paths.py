@@ -109,7 +109,7 @@ def trace_path(path: Path, root: Path) -> PathTrace:
 def _read_symlink(entry: str) -> str | None:
     try:
         return os.readlink(entry)  # noqa: PTH115
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 

@@ -1,7 +1,5 @@
 """Read-only access to the Git repository that contains a lock file."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import partial

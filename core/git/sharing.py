@@ -9,12 +9,11 @@ from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
-from typing import Final, TypeVar, cast
+from typing import Final, cast
 
 MAX_SHARED_REPOSITORIES: Final = 8
 """Limits the memory of a run that reads thousands of repositories."""
 
-_T = TypeVar("_T")
 _shared: ContextVar[dict[Path, dict[Hashable, object]] | None] = ContextVar("shared_git_results", default=None)
 
 
@@ -28,7 +27,7 @@ def share_git_results() -> Iterator[None]:
         _shared.reset(token)
 
 
-def compute_once_per_run(directory: Path, key: Hashable, compute: Callable[[], _T]) -> _T:
+def compute_once_per_run[T](directory: Path, key: Hashable, compute: Callable[[], T]) -> T:
     """Return the run's result for a repository and key. Outside a run, always call `compute`."""
     by_directory = _shared.get()
     if by_directory is None:
@@ -38,4 +37,4 @@ def compute_once_per_run(directory: Path, key: Hashable, compute: Callable[[], _
     results = by_directory.setdefault(directory, {})
     if key not in results:
         results[key] = compute()
-    return cast("_T", results[key])
+    return cast("T", results[key])

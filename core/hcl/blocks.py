@@ -6,7 +6,7 @@ silently disable a rule.
 
 import re
 from collections.abc import Callable, Iterable, Mapping
-from typing import Final, TypeVar, assert_never
+from typing import Final, assert_never
 
 from msgspec import Struct
 
@@ -28,7 +28,6 @@ MAX_BLOCKS: Final = 10_000
 MAX_INTEGER: Final = 10**15 - 1
 _MAX_DIGITS: Final = 16
 """Enough digits to detect that a number is too large."""
-_T = TypeVar("_T")
 
 
 class LocatedString(Struct, frozen=True):
@@ -111,7 +110,7 @@ class BlockReader:
             return None
         return int(value.value[:_MAX_DIGITS])
 
-    def parse(self, text: LocatedString | None, parser: Callable[[str], _T]) -> _T | None:
+    def parse[T](self, text: LocatedString | None, parser: Callable[[str], T]) -> T | None:
         """Parse a string that was read. If the parser raises InputError, add a diagnostic and return None."""
         if text is None:
             return None
@@ -121,7 +120,7 @@ class BlockReader:
             self.diagnostics.add(text.line, error.message, hint=error.hint)
             return None
 
-    def parse_each(self, texts: Iterable[LocatedString] | None, parser: Callable[[str], _T]) -> tuple[_T, ...]:
+    def parse_each[T](self, texts: Iterable[LocatedString] | None, parser: Callable[[str], T]) -> tuple[T, ...]:
         """Parse the strings as `parse` does, dropping the invalid ones."""
         values = (self.parse(text, parser) for text in texts or ())
         return tuple(value for value in values if value is not None)

@@ -16,7 +16,6 @@ _SURROGATES: Final = "\ud800-\udfff"
 _MAX_PIECES: Final = 4096
 """Limits one match within a string, so that a reader can reject a long string early."""
 # Possessive quantifiers prevent backtracking, which keeps matching linear.
-# A repeated group must also be atomic, or Python before 3.11.5 consumes part of the repetition that failed.
 _PLAIN: Final = rf'[^"\\$%\r\n{_SURROGATES}]++|\\[^\r\n{_SURROGATES}]|\$\$\{{|%%\{{|[$%](?!\{{)'
 _TOKEN: Final = re.compile(
     rf"""[ \t]*+(?:

@@ -1,9 +1,6 @@
 """Syntax tree and text decoding for configuration files."""
 
-from __future__ import annotations
-
 from enum import StrEnum
-from typing import TypeAlias
 
 from msgspec import Struct
 
@@ -36,7 +33,7 @@ class HclBody(Struct, frozen=True):
     """The line of the opening brace."""
 
 
-Value: TypeAlias = Literal | HclList | HclBody
+type Value = Literal | HclList | HclBody
 
 
 class HclItem(Struct, frozen=True):

@@ -1,11 +1,11 @@
 """Formats blocks in `terraform fmt` style and appends them to files."""
 
 from collections.abc import Iterable, Sequence
-from typing import Final, TypeAlias
+from typing import Final
 
 from lockwarden.core.values.line_ends import choose_line_end
 
-NamedValue: TypeAlias = tuple[str, str | bool | int | Sequence[str]]
+type NamedValue = tuple[str, str | bool | int | Sequence[str]]
 
 _WIDTH: Final = 100
 """Lists that reach this width are written one element per line."""

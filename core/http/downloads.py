@@ -1,7 +1,5 @@
 """Download a package into the store, resuming or restarting interrupted transfers."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re

@@ -227,7 +227,7 @@ def _describe_body(response: httpx.Response) -> str:
     return f"{media_type}, {length} bytes announced"
 
 
-def iter_body(reply: HttpResponse) -> AsyncGenerator[bytes, None]:
+def iter_body(reply: HttpResponse) -> AsyncGenerator[bytes]:
     """Iterate over the decoded body. Raises EncodingError, httpx.TransportError or OSError."""
     response = reply.response
     if response.is_stream_consumed:  # httpx has already read and decoded an injected transport's body
@@ -235,7 +235,7 @@ def iter_body(reply: HttpResponse) -> AsyncGenerator[bytes, None]:
     return decode_content(_iter_cooperatively(response.aiter_raw()), get_content_encoding(response))
 
 
-async def _iter_cooperatively(chunks: AsyncIterator[bytes]) -> AsyncGenerator[bytes, None]:
+async def _iter_cooperatively(chunks: AsyncIterator[bytes]) -> AsyncGenerator[bytes]:
     """Yield to the event loop regularly, so that a flood of tiny chunks cannot starve other tasks."""
     chunk_count = 0
     async for chunk in chunks:
@@ -245,7 +245,7 @@ async def _iter_cooperatively(chunks: AsyncIterator[bytes]) -> AsyncGenerator[by
             await asyncio.sleep(0)
 
 
-async def _iter_once(content: bytes) -> AsyncGenerator[bytes, None]:
+async def _iter_once(content: bytes) -> AsyncGenerator[bytes]:
     yield content
 
 

@@ -83,7 +83,7 @@ class PackageStream(Struct, frozen=True, kw_only=True):
     """All headers, with lower-case names."""
     redirects: tuple[str, ...]
     """The redacted URLs that redirected here."""
-    chunks: AsyncGenerator[bytes, None]
+    chunks: AsyncGenerator[bytes]
     """The decoded body, readable once. Raises NoAnswerError or BadAnswerError."""
     server_message: str = ""
     """The server's untrusted, redacted error message, if it was read."""
@@ -119,7 +119,7 @@ def open_package_stream(
 
 async def _iter_chunks(
     reply: HttpResponse, stage: Stage, settings: HttpSettings, start_wait: StartWait, on_bytes: Callable[[int], None]
-) -> AsyncGenerator[bytes, None]:
+) -> AsyncGenerator[bytes]:
     loop = asyncio.get_running_loop()
     received = 0
     deadline = loop.time() + settings.package_timeout
@@ -168,7 +168,7 @@ class _TransferLimits:
         self._now = asyncio.get_running_loop().time
         self._rate = self._create_rate_monitor()
 
-    def _create_rate_monitor(self) -> "TransferRateMonitor":
+    def _create_rate_monitor(self) -> TransferRateMonitor:
         settings = self._settings
         return TransferRateMonitor(min_bytes=settings.package_least, seconds=settings.package_window, now=self._now())
 

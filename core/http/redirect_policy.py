@@ -114,7 +114,7 @@ def resolve_redirect(url: httpx.URL, location: str, *, stage: Stage, insecure_ho
 
     try:
         target = parse_http_url(join_url(url, location)).copy_with(fragment=None)
-    except (httpx.InvalidURL, ValueError):
+    except httpx.InvalidURL, ValueError:
         raise _make_redirect_error(url, "another URL", "the target URL is invalid", stage) from None
     reason = find_url_violation(target, insecure_hosts)
     if url.scheme == "https" and target.scheme == "http":

@@ -1,9 +1,5 @@
 """Syntax tree nodes for lock files, with character offsets into the source."""
 
-from __future__ import annotations
-
-from typing import TypeAlias
-
 from msgspec import Struct
 
 from lockwarden.core.lockfile.summaries import LockFileSummary
@@ -64,7 +60,7 @@ class ComputedNode(Struct, frozen=True):
     """The offset of the unsupported part."""
 
 
-Expression: TypeAlias = TextNode | Scalar | Null | ListNode | Group | ComputedNode
+type Expression = TextNode | Scalar | Null | ListNode | Group | ComputedNode
 
 
 class Label(Struct, frozen=True):

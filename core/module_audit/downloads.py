@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from pathlib import Path
-from typing import Final, TypeAlias, TypeVar
+from typing import Final
 
 import msgspec
 from msgspec import Struct
@@ -64,9 +64,7 @@ from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
-_Key = TypeVar("_Key")
-_Result = TypeVar("_Result")
-_PendingCalls: TypeAlias = dict[RemoteCall, set[Path]]
+type _PendingCalls = dict[RemoteCall, set[Path]]
 """Each call, with the downloaded packages that contain it."""
 MAX_CALLS: Final = 1_000
 """Limit on distinct module calls per run, including nested ones."""
@@ -173,7 +171,7 @@ async def _list_base_repositories(hosts: LoginHosts, options: AuditOptions, runt
     return [source.url for source in sources if isinstance(source, GitRepository)]
 
 
-def _drop_failures(results: Mapping[_Key, _Result]) -> dict[_Key, _Result]:
+def _drop_failures[Key, Result](results: Mapping[Key, Result]) -> dict[Key, Result]:
     return {key: result for key, result in results.items() if not isinstance(result, Unresolved)}
 
 

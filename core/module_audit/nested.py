@@ -6,7 +6,7 @@ import tempfile
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -27,7 +27,7 @@ from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ArchiveError
 
 _MAX_DEPTH: Final = 16
-Resolve: TypeAlias = Callable[[Sequence[ModuleListing], AuditOptions, Runtime], Awaitable[tuple[ModuleListing, ...]]]
+type Resolve = Callable[[Sequence[ModuleListing], AuditOptions, Runtime], Awaitable[tuple[ModuleListing, ...]]]
 
 
 class _Module(NamedTuple):
@@ -37,7 +37,7 @@ class _Module(NamedTuple):
     client: Client
 
 
-_Contents: TypeAlias = dict[_Module, ModuleListing | Unresolved]
+type _Contents = dict[_Module, ModuleListing | Unresolved]
 
 
 async def resolve_with_nested_calls(

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 from functools import partial
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 from lockwarden.core.audit.network import Network, open_network
 from lockwarden.core.audit.runtime import Runtime
@@ -44,7 +44,6 @@ from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.oci_references import Digest
 
-_Result = TypeVar("_Result")
 MAX_PACKAGE_DOWNLOADS: Final = 500
 _CONCURRENCY: Final = 4
 _LIMIT_HINT: Final = "check fewer directories at a time"
@@ -108,9 +107,9 @@ class PackageTrees:
                 self._cache[key] = tree
             return self._cache[key]
 
-    async def read(
-        self, package: PackageLocation, revision: str, reader: Callable[[Path], _Result], *, exact: bool = False
-    ) -> _Result | Unresolved:
+    async def read[Result](
+        self, package: PackageLocation, revision: str, reader: Callable[[Path], Result], *, exact: bool = False
+    ) -> Result | Unresolved:
         """Download a package to a temporary directory, and call `reader` with that directory in a thread.
 
         With `exact`, every file must be as `init` installs it. Otherwise Git submodules and LFS files are left out.

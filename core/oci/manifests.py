@@ -1,7 +1,5 @@
 """Fetch manifests by tag or digest, and verify their digest, size and media type."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """List a repository's tags and map them to versions."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final

@@ -3,8 +3,6 @@
 Follows "Image Layer Filesystem Changeset" in the OCI Image Format Specification. Whiteouts apply only to lower layers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final, assert_never
 

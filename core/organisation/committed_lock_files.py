@@ -1,7 +1,5 @@
 """Read a repository's lock files and configurations from Git objects, ignoring the working tree."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import posixpath

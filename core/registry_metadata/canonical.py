@@ -20,7 +20,7 @@ def is_canonical(data: bytes) -> bool:
     try:
         check_json_depth(data)
         text = msgspec.json.format(msgspec.json.encode(msgspec.json.decode(data)), indent=2).decode("utf-8")
-    except (msgspec.MsgspecError, UnicodeError, OverflowError, RecursionError):
+    except msgspec.MsgspecError, UnicodeError, OverflowError, RecursionError:
         return False
     for char, escape in _ESCAPED.items():
         text = text.replace(char, escape)

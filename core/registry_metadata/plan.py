@@ -1,7 +1,5 @@
 """Plan which packages a backfill downloads and in what order, without network access."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final

@@ -138,7 +138,7 @@ def read_time(text: str) -> datetime | None:
             return datetime.strptime(text, "%Y%m%dT%H%M%S").replace(tzinfo=UTC)
         seconds = int(text)
         return datetime.fromtimestamp(seconds, UTC) if seconds > 0 else None
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         return None
 
 

@@ -4,8 +4,6 @@ python-gnupg builds the command line and writes the input. Process handling is o
 timeout or output limit and mixes log messages with status lines.
 """
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import os
@@ -180,7 +178,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
         self.log = StatusLog()
         try:
             run()
-        except (OSError, ValueError):  # python-gnupg raises these for a broken pipe and a failed version check.
+        except OSError, ValueError:  # python-gnupg raises these for a broken pipe and a failed version check.
             if not self.log.was_interrupted:
                 raise
         return self._cancellation.cancelled or not self.log.was_interrupted

@@ -1,10 +1,8 @@
 """Check each package of a release once and report progress."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from types import MappingProxyType
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from msgspec import Struct
 
@@ -22,35 +20,32 @@ class PackageCheck(Protocol):
         """The package's hashes and outcome."""
 
 
-_Checked = TypeVar("_Checked", bound=PackageCheck)
-
-
-class CheckedPackages(Generic[_Checked]):
+class CheckedPackages[Checked: PackageCheck]:
     """The packages of one release that have been checked so far."""
 
-    def __init__(self, reports: PackageReporter, inspect: Callable[[Platform], Awaitable[_Checked]]) -> None:
+    def __init__(self, reports: PackageReporter, inspect: Callable[[Platform], Awaitable[Checked]]) -> None:
         self._reports = reports
         self._inspect = inspect
-        self._results: dict[Platform, _Checked] = {}
-        self._once: SingleFlight[Platform, _Checked] = SingleFlight()
+        self._results: dict[Platform, Checked] = {}
+        self._once: SingleFlight[Platform, Checked] = SingleFlight()
 
     async def check(self, platform: Platform) -> None:
         """Check a platform's package, unless it has already been checked."""
         await self._once.get(platform, lambda: self._check(platform))
 
-    async def _check(self, platform: Platform) -> _Checked:
+    async def _check(self, platform: Platform) -> Checked:
         checked = await self._inspect(platform)
         self._results[platform] = checked
         self._reports.report_checked(checked.package)
         return checked
 
     @property
-    def by_platform(self) -> Mapping[Platform, _Checked]:
+    def by_platform(self) -> Mapping[Platform, Checked]:
         """The results in completion order."""
         return MappingProxyType(self._results)
 
     @property
-    def sorted_results(self) -> tuple[_Checked, ...]:
+    def sorted_results(self) -> tuple[Checked, ...]:
         """The results sorted by platform, for deterministic output."""
         return tuple(self._results[platform] for platform in sorted(self._results))
 

@@ -1,7 +1,5 @@
 """The placeholder for a release that is missing or could not be queried."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final

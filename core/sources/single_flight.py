@@ -2,16 +2,12 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Generic, TypeVar
 
 from lockwarden.core.system.release_timeouts import ReleaseClock, follow_clock, get_current_clock
 from lockwarden.core.values.errors import SourceError
 
-_K = TypeVar("_K")
-_V = TypeVar("_V")
 
-
-class SingleFlight(Generic[_K, _V]):
+class SingleFlight[K, V]:
     """Computes one value per key. Concurrent callers share the same attempt.
 
     A SourceError is passed to the waiting callers but is not cached. If the computing task is cancelled, a waiting
@@ -19,11 +15,11 @@ class SingleFlight(Generic[_K, _V]):
     """
 
     def __init__(self) -> None:
-        self._values: dict[_K, asyncio.Future[_V]] = {}
-        self._clocks: dict[_K, ReleaseClock | None] = {}
+        self._values: dict[K, asyncio.Future[V]] = {}
+        self._clocks: dict[K, ReleaseClock | None] = {}
         """The release that computes each pending value."""
 
-    async def get(self, key: _K, make: Callable[[], Awaitable[_V]]) -> _V:
+    async def get(self, key: K, make: Callable[[], Awaitable[V]]) -> V:
         """Return the value for `key`, calling `make` unless it is cached or pending. Errors propagate."""
         while (attempt := self._values.get(key)) is not None:
             with follow_clock(self._clocks.get(key)):
@@ -32,13 +28,13 @@ class SingleFlight(Generic[_K, _V]):
                 return attempt.result()
         return await self._make(key, make)
 
-    def forget(self, key: _K) -> None:
+    def forget(self, key: K) -> None:
         """Drop a cached value, so that the next caller computes it again. A pending attempt goes on."""
         if key in self._values and self._values[key].done():
             del self._values[key]
 
-    async def _make(self, key: _K, make: Callable[[], Awaitable[_V]]) -> _V:
-        attempt: asyncio.Future[_V] = asyncio.get_running_loop().create_future()
+    async def _make(self, key: K, make: Callable[[], Awaitable[V]]) -> V:
+        attempt: asyncio.Future[V] = asyncio.get_running_loop().create_future()
         self._values[key] = attempt
         self._clocks[key] = get_current_clock()
         try:

@@ -196,6 +196,6 @@ def pipe_to_program(command: Sequence[str], text: str, environ: Mapping[str, str
                 process.communicate(text.encode(errors="replace"), timeout=_STARTUP_SECONDS)
             finally:
                 process.kill()
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return False
     return process.returncode == 0

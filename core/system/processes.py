@@ -14,13 +14,13 @@ import time
 from collections.abc import Mapping, Sequence
 from enum import Enum, auto
 from pathlib import Path
-from typing import IO, Any, Final, TypeAlias
+from typing import IO, Any, Final
 
 from msgspec import Struct
 
 from lockwarden.core.system.log import LOG
 
-Process: TypeAlias = subprocess.Popen[bytes]
+type Process = subprocess.Popen[bytes]
 
 _CHUNK: Final = 1 << 16
 _GRACE: Final = 0.1

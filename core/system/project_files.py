@@ -42,7 +42,7 @@ def read_project_file(
                 return file.read(limit + 1)
         finally:
             os.close(descriptor)
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None
     except OSError as problem:
         if problem.errno == errno.ELOOP:
@@ -156,5 +156,5 @@ def is_owned_by_other_user(path: Path) -> bool:
         return False
     try:
         return path.lstat().st_uid not in {os.geteuid(), 0}
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False

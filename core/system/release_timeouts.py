@@ -7,8 +7,6 @@ stalled audit still ends. The clock also stops while all of a release's metadata
 A limit can also count per package. Each download then adds its own time, and gives back what it has not used.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterator
 from contextlib import (

@@ -5,9 +5,7 @@ the same object, because it would miss the edit.
 """
 
 from collections.abc import Callable, Hashable
-from typing import Final, TypeVar, cast
-
-_T = TypeVar("_T")
+from typing import Final, cast
 
 
 class SharedReads:
@@ -18,15 +16,15 @@ class SharedReads:
         """The real paths below which there is no configuration and no lock file. None unless Git was asked."""
         self._results: dict[Hashable, object] = {}
 
-    def read_once(self, key: Hashable, read: Callable[[], _T]) -> _T:
+    def read_once[T](self, key: Hashable, read: Callable[[], T]) -> T:
         """Return the run's result for the key. If `read` raises an error, the next step tries again."""
         if key not in self._results:
             self._results[key] = read()
-        return cast("_T", self._results[key])
+        return cast("T", self._results[key])
 
 
 class _NotShared(SharedReads):
-    def read_once(self, key: Hashable, read: Callable[[], _T]) -> _T:  # noqa: ARG002 - stores nothing
+    def read_once[T](self, key: Hashable, read: Callable[[], T]) -> T:  # noqa: ARG002 - stores nothing
         return read()
 
 

@@ -13,7 +13,7 @@ def is_same_entry(first: str, second: str) -> bool:
     """Return whether two paths name one existing directory entry. A final symlink is not followed."""
     try:
         return os.path.samestat(os.lstat(first), os.lstat(second))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
 
 
@@ -34,7 +34,7 @@ def _find_listed_name(directory: str, name: str) -> str:
         return name
     try:
         listed = os.listdir(directory or os.curdir)  # noqa: PTH208 - only names are needed
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return name
     if name in listed:
         return name

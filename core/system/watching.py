@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final
 
 TOOL_DIRECTORIES: Final = frozenset(
     {
@@ -31,9 +31,9 @@ _IGNORE_FILE: Final = ".gitignore"
 DISCOVERED_SUFFIXES: Final = (".hcl", ".tf", ".tofu", ".json", ".tfvars", _IGNORE_FILE)
 """The files that are found by listing a directory. Others are read by name, and so are noted one by one."""
 
-_Status: TypeAlias = tuple[int, int, int, int] | None
+type _Status = tuple[int, int, int, int] | None
 """None if the path does not exist."""
-_active: ContextVar["InputWatch | None"] = ContextVar("input_watch", default=None)
+_active: ContextVar[InputWatch | None] = ContextVar("input_watch", default=None)
 
 
 class InputWatch:
@@ -101,7 +101,7 @@ def is_recording() -> bool:
 def _read_status(path: str) -> _Status:
     try:
         status = os.stat(path)  # noqa: PTH116 - pathlib would double the cost of a poll
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     # Unlike the modification time, the change time cannot be restored by the program that edits the file.
     return status.st_ino, status.st_size, status.st_mtime_ns, status.st_ctime_ns
@@ -113,5 +113,5 @@ def _list_relevant_names(path: str) -> frozenset[str]:
             return frozenset(
                 entry.name for entry in entries if entry.name.endswith(DISCOVERED_SUFFIXES) or entry.is_dir()
             )
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return frozenset()

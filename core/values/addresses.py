@@ -99,7 +99,7 @@ class ProviderAddress(Struct, frozen=True, cache_hash=True):
     type: str
 
     @classmethod
-    def parse(cls, text: str, *, default_registry: str = OPENTOFU_REGISTRY) -> "ProviderAddress":
+    def parse(cls, text: str, *, default_registry: str = OPENTOFU_REGISTRY) -> ProviderAddress:
         """Parse `type`, `namespace/type` or `hostname/namespace/type`. Raises InvalidAddressError.
 
         The namespace defaults to `hashicorp` and the hostname to `default_registry`.

@@ -3,8 +3,6 @@
 An executable declares all of this about itself, and nothing verifies it. It must never affect a verdict.
 """
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from lockwarden.core.values.labels import LabelledEnum

@@ -10,7 +10,7 @@ import json
 from collections.abc import Hashable
 from functools import cache
 from threading import Lock
-from typing import Any, Final, NoReturn, TypeVar, cast
+from typing import Any, Final, NoReturn, cast
 
 import msgspec
 from msgspec import inspect
@@ -27,7 +27,6 @@ _UNSET_BY_NULL: Final = (inspect.UnionType, inspect.ListType, inspect.VarTupleTy
 """The types that `null` resets, which correspond to Go's pointers, slices, maps and interfaces."""
 _CONVERT_LOCK: Final = Lock()
 """msgspec crashes if two threads initialise the same type concurrently."""
-_T = TypeVar("_T")
 
 
 class BodyError(ValueError):
@@ -44,7 +43,7 @@ class _Members(tuple[tuple[str, Any], ...]):
     __slots__ = ()
 
 
-def read_json(body: bytes, into: type[_T], *, whole: bool = False) -> _T:
+def read_json[T](body: bytes, into: type[T], *, whole: bool = False) -> T:
     """Decode the first JSON value of `body` into a msgspec type. This does not authenticate the content.
 
     `whole` rejects trailing data, like Go's `json.Unmarshal`. Raises BodyError.

@@ -1,7 +1,6 @@
 """Limit the nesting of JSON before decoding it.
 
-The decoders' own limit depends on the interpreter. It is about 1,000 levels on Python 3.11, and the size of the stack
-decides from 3.14 on.
+The decoders' own limit depends on the size of the stack, so it differs between machines.
 """
 
 from typing import Final

@@ -1,7 +1,5 @@
 """Tracks which file or environment variable each setting came from."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final, assert_never
 

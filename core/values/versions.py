@@ -1,7 +1,5 @@
 """Provider versions, parsed and ordered as in Terraform and OpenTofu."""
 
-from __future__ import annotations
-
 import re
 from typing import Final, Self
 

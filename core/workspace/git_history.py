@@ -11,7 +11,7 @@ from contextlib import suppress
 from functools import cache, cached_property, partial
 from itertools import chain
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from lockwarden.core.workspace.baseline.baselines import Baseline, BaselineCache
     from lockwarden.core.workspace.baseline.history import HistoryCache
 
-FindPrecedents: TypeAlias = Callable[[Iterable[LockedProvider]], dict[Release, Precedents] | None]
+type FindPrecedents = Callable[[Iterable[LockedProvider]], dict[Release, Precedents] | None]
 
 
 class HistoryCaches:

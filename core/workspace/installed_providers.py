@@ -75,7 +75,7 @@ def _list_directories(directory: Path) -> list[Path]:
             return []
         with os.scandir(directory) as entries:
             return sorted(directory / entry.name for entry in entries if entry.is_dir(follow_symlinks=False))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return []
 
 

@@ -1,7 +1,5 @@
 """Entry point for `python -m lockwarden`. Use `python -I` to prevent imports from the current directory."""
 
-from __future__ import annotations
-
 import sys
 
 from lockwarden.cli.start import main

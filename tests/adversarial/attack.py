@@ -1,7 +1,5 @@
 """A pull request that adds malicious hashes, with helpers to add files and refs that could disguise them."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterable, Mapping
 from pathlib import Path

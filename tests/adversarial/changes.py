@@ -1,7 +1,5 @@
 """Helpers for checking a branch against the policy and approvals on `main`."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A Git checkout for running `lockwarden check --offline` against a base branch."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Mapping

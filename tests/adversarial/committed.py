@@ -1,7 +1,5 @@
 """Helpers for tests that use HEAD as the base revision."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Fixtures for the adversarial tests."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Callable
 from pathlib import Path

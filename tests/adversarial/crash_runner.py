@@ -4,8 +4,6 @@ In the working directory, `before` has the initial files and `after` has the con
 directory under `killed`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import time

@@ -1,7 +1,5 @@
 """Ways for a change to hide a lock file while keeping its configuration."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Inject terminal escapes, markup and CI log commands into every untrusted text field."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Write the policy that pins a signing key in a scene."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from adversarial.scene import Scene

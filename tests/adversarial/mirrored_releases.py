@@ -1,7 +1,5 @@
 """Put a release on the mirror, and select both the mirror and the origin registry as sources."""
 
-from __future__ import annotations
-
 from builders.three_providers import MIRROR
 
 from lockwarden.demo.mirrors import MirroredRelease

@@ -1,7 +1,5 @@
 """Signing keys of the provider's author and of an impersonator."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from functools import cache
 

@@ -1,7 +1,5 @@
 """Test harness that serves releases, writes a lock file and runs `lockwarden` on it."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import json

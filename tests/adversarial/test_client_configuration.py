@@ -1,7 +1,5 @@
 """Each lock file is audited with the configuration and credentials that its own client would use."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from unittest.mock import patch

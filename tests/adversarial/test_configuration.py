@@ -1,7 +1,5 @@
 """With `--base`, CLI configuration, executables and packages added by a change are not trusted."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

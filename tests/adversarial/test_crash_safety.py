@@ -1,7 +1,5 @@
 """Crash safety: killing a write at any step never corrupts a file or the cache."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Full, read-only and failing disks are reported and never leave partly written files."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

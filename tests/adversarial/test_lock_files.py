@@ -1,7 +1,5 @@
 """Tests for malicious lock files: planted hashes, lookalike hosts and pathological syntax."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 import pytest

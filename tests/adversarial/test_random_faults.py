@@ -1,7 +1,5 @@
 """With 30% of responses failing at random, verdicts may be incomplete but are never wrong."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Untrusted text is escaped in every report format."""
 
-from __future__ import annotations
-
 import json
 import re
 import xml.etree.ElementTree as ET

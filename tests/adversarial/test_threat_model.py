@@ -1,7 +1,5 @@
 """The scenario index lists only tests that exist."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

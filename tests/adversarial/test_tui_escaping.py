@@ -1,7 +1,5 @@
 """Run the TUI in tmux with escape sequences in every untrusted text field."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 import subprocess

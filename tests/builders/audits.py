@@ -1,7 +1,5 @@
 """Builders for observations, source results and audits, with defaults for irrelevant fields."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 from collections.abc import Iterable

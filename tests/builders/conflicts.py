@@ -1,7 +1,5 @@
 """Builders for lock files with merge conflicts, and their resolutions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from fakes.other_roots import without_other_roots

@@ -1,7 +1,5 @@
 """Build cosign signatures in the legacy and bundle formats without running cosign."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """Builders for platform coverage tests."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from builders.audits import LINUX, audit, h1, package, zh

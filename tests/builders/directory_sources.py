@@ -1,7 +1,5 @@
 """Build and query filesystem mirrors, plugin caches and installed provider directories."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """Build SSH, minisign and signify keys and signatures without external tools."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Extract observations and problems from SHA256SUMS files."""
 
-from __future__ import annotations
-
 from lockwarden.core.evidence.observations import ReportedByRegistry, SignedBy
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.sources.registry.signed_sums import SignedSums

@@ -4,8 +4,6 @@ The quick profile uses subsets of zero, one, two and all hashes, and tries the u
 Each entry has its own namespace, so one client run covers the grid.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta

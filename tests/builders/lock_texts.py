@@ -1,7 +1,5 @@
 """Parse lock file text and collect its diagnostics."""
 
-from __future__ import annotations
-
 import pytest
 
 from builders.reading import parse

@@ -1,7 +1,5 @@
 """Log command syntax of CI systems, taken from their documentation."""
 
-from __future__ import annotations
-
 import re
 
 CI_LOG_COMMAND = re.compile(

@@ -1,7 +1,5 @@
 """Parse a Markdown report as GitHub does."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from markdown_it import MarkdownIt

@@ -1,7 +1,5 @@
 """Cache signature verification, since hundreds of recorded cases share a few documents."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from lockwarden.core.sources.interface import SignatureVerifierPort

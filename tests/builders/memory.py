@@ -1,7 +1,5 @@
 """Assert memory limits with tracemalloc, which gives the same results on every machine."""
 
-from __future__ import annotations
-
 import tracemalloc
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Query network mirrors that serve the recorded responses."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

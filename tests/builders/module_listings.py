@@ -1,7 +1,5 @@
 """A sample module listing for the tests of every report format."""
 
-from __future__ import annotations
-
 from builders.module_calls import extract_module_calls
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem

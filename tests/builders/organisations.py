@@ -1,7 +1,5 @@
 """Builders for multi-repository audit results."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Builders for policies, approvals and base revisions, with defaults for irrelevant fields."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from datetime import UTC, date, datetime
 

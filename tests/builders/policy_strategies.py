@@ -3,8 +3,6 @@
 The origin's packages always match its checksums, because the real source rejects any that do not.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Lock file helpers that share one `SecondReader`, because building the python-hcl2 parser is slow."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Build a fake registry's metadata files and serve the packages they refer to."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import io

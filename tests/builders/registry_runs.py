@@ -1,7 +1,5 @@
 """Run the `direct` source against the test HTTPS server, with real TLS and GnuPG."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

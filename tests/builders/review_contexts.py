@@ -1,7 +1,5 @@
 """Builders for review contexts: base revisions, a policy and approvals."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import UTC, date, datetime
 

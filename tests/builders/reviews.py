@@ -1,7 +1,5 @@
 """Build lock files in canonical format and parse them with the real parser."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from builders.audits import ADDRESS, LINUX

@@ -1,7 +1,5 @@
 """Builders for reviews and run results, with defaults for irrelevant fields."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import UTC, datetime
 

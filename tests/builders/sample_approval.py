@@ -1,7 +1,5 @@
 """A sample approval, and the block that records it."""
 
-from __future__ import annotations
-
 from datetime import UTC, date, datetime
 
 from lockwarden.core.approvals.model import Approval

@@ -1,7 +1,5 @@
 """Sample reviews shared by the tests of all report formats."""
 
-from __future__ import annotations
-
 from fakes.hostile import EVERYTHING, hostile
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The schema that SARIF reports must match, and its validator."""
 
-from __future__ import annotations
-
 import json
 from importlib.resources import files
 

@@ -1,7 +1,5 @@
 """Validate JSON against the subset of JSON Schema that the project uses. Other keywords are errors."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """An in-memory implementation of the `Source` protocol."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

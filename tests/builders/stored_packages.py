@@ -1,20 +1,16 @@
 """A sample package and helpers for adding packages to a store."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import time
 from collections.abc import AsyncIterator, Callable, Coroutine
 from pathlib import Path
-from typing import TypeVar
 
 from builders.zips import Zip, plain
 from lockwarden.core.cache.local_packages import StoredPackage, StoreLimits
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.values.hashes import Hash
 
-T = TypeVar("T")
 PACKAGE = Zip(entries=plain()).bytes()
 EXAMPLE_H1 = Hash("h1:rHUfBXYH0T4y0Rc25QB+fVnJ4dNJW77rLbEUlZQ+9pE=")
 
@@ -28,7 +24,7 @@ async def stream_chunks(data: bytes, size: int = 100) -> AsyncIterator[bytes]:
         yield data[start : start + size]
 
 
-def run(work: Coroutine[None, None, T]) -> T:
+def run[T](work: Coroutine[None, None, T]) -> T:
     return asyncio.run(work)
 
 

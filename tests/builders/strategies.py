@@ -1,7 +1,5 @@
 """Hypothesis strategies for audits with correct, false, rejected and missing results from several sources."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from hypothesis import strategies as st

@@ -3,8 +3,6 @@
 Use it for rows that can share fixtures and cost less to run than to collect in every worker.
 """
 
-from __future__ import annotations
-
 import functools
 import inspect
 from collections.abc import Callable, Iterable, Sequence

@@ -1,7 +1,5 @@
 """Three providers signed by one key, served by a registry, a network mirror and a filesystem mirror."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta

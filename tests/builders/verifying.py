@@ -1,7 +1,5 @@
 """Verify signatures from synchronous tests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

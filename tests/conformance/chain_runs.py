@@ -1,7 +1,5 @@
 """Recorded `init` runs with several installation methods, and equivalent sources to audit."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

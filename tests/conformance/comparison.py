@@ -1,7 +1,5 @@
 """Compare a review with the recorded result of Terraform or OpenTofu."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from conformance.deviations import Aspect

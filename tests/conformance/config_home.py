@@ -1,7 +1,5 @@
 """Set up recorded CLI configuration cases in a temporary home directory."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass, field
 from pathlib import Path

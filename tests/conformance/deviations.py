@@ -1,7 +1,5 @@
 """Types and lookups for the table of intentional differences from Terraform and OpenTofu."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import StrEnum

@@ -3,8 +3,6 @@
 Every recorded run must match the client's result exactly, except where this table specifies another result.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from conformance.deviations import Area, Aspect, Difference

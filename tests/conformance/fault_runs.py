@@ -1,7 +1,5 @@
 """Serve each recorded fault under its own host name and audit it."""
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 import json

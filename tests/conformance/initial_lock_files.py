@@ -1,7 +1,5 @@
 """The initial lock file contents for the recorded client runs."""
 
-from __future__ import annotations
-
 from conformance.recordings import get_hash_labels
 
 PLANTED = "h1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="

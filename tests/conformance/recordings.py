@@ -1,7 +1,5 @@
 """Load the recorded results of Terraform and OpenTofu. `README.md` lists the commands that were run."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 `serve_site` uses real HTTPS. `make_in_memory_site` is for tests that depend only on response content.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

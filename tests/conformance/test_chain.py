@@ -1,7 +1,5 @@
 """Compare verdicts for multiple installation methods with the recorded client runs."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta

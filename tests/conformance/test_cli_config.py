@@ -4,8 +4,6 @@ In `cli_config.json`, `texts` maps each configuration to its diagnostics, with t
 records whether each include/exclude pair matches `HOST/acme/plain`.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -5,8 +5,6 @@ empty token). `oci_credentials` records the outcome of a request for `localhost:
 case is defined here.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import shlex

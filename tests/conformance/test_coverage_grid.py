@@ -1,7 +1,5 @@
 """Compare predicted install and runtime coverage with the recorded client runs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import pytest

@@ -1,7 +1,5 @@
 """Compare the handling of server faults with OpenTofu's, allowing for the known differences."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Tests for keys with colliding short IDs (the last eight hex digits)."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import os

@@ -5,8 +5,6 @@
 listed in `not_appended_to`.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 from functools import cache

@@ -1,7 +1,5 @@
 """Compare mirror audits with the recorded client runs, allowing for the known differences."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path

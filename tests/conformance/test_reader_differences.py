@@ -3,8 +3,6 @@
 OpenTofu 1.12.6 was observed to accept every file in `OPENTOFU_ONLY` and reject every file in `LOCKWARDEN_ONLY`.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Compare registry audits with the recorded client runs, allowing for the known differences."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass

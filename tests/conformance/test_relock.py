@@ -1,7 +1,5 @@
 """Compare updates to existing lock files with the recorded client runs, including planted hashes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import pytest

@@ -1,7 +1,5 @@
 """A loopback HTTP(S) server with scripted responses and connection faults."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import ssl
@@ -105,7 +103,7 @@ class FaultyServer:
         try:
             while await self._serve_one(reader, writer):
                 pass
-        except (ConnectionError, asyncio.IncompleteReadError, ssl.SSLError):
+        except ConnectionError, asyncio.IncompleteReadError, ssl.SSLError:
             pass
         finally:
             writer.close()

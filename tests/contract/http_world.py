@@ -1,7 +1,5 @@
 """A test harness that pairs an HTTP client with a scripted server."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any

@@ -1,7 +1,5 @@
 """Terraform and OpenTofu can lock providers from a registry generated from backfilled metadata."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Platform coverage predictions match the real Terraform for a grid of lock entries and source types."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping

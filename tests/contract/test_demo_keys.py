@@ -1,7 +1,5 @@
 """Generated demo keys and signatures have exactly the requested creation time, even on a slow machine."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

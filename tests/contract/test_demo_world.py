@@ -1,7 +1,5 @@
 """Validate the demo data with the real sha256sum, gpg and Terraform."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

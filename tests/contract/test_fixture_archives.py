@@ -1,7 +1,5 @@
 """The text archives that hold recorded fixtures are canonical and round-trip without loss."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The in-process command runner isolates process state and restores it afterwards."""
 
-from __future__ import annotations
-
 import logging
 import os
 import signal

@@ -1,7 +1,5 @@
 """The in-process HTTP shortcut applies only to complete responses from a trusted test server."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping

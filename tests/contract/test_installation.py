@@ -1,7 +1,5 @@
 """Pinned installs are complete and do not depend on what upstream has released since."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

@@ -1,7 +1,5 @@
 """Inspection of packages that are already on disk, including concurrent modification and errors."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Sorting, filtering and content security of the organisation HTML report, in a real browser."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

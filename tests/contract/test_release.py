@@ -1,7 +1,5 @@
 """Releases are complete, reproducible and consistently versioned."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

@@ -1,7 +1,5 @@
 """The release cache persists authenticated hashes and ignores corrupt, forged or other users' files."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Self-tests for the test servers: TLS, HTTP, request logging and network isolation."""
 
-from __future__ import annotations
-
 import json
 import socket
 import ssl

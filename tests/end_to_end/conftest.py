@@ -1,7 +1,5 @@
 """Fixtures for tests of the installed command against real servers."""
 
-from __future__ import annotations
-
 import socket
 import threading
 from collections.abc import Callable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """An in-memory lock file with merge conflicts, and prepared audits for both sides."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A fake Dask client whose task results and worker set are controlled by the test."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field

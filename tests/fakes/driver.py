@@ -1,7 +1,5 @@
 """A TUI test driver that presses keys, waits for the app to settle, and exposes its state and screen."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Run Git in a test directory, isolated from user and system configuration."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import tempfile

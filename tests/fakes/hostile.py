@@ -1,7 +1,5 @@
 """Terminal escape sequences and markup for testing every field that shows untrusted text."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from fakes.lock_files import HEADER, HOST, World, block

@@ -3,8 +3,6 @@
 This patches Textual internals. Snapshots and screen assertions give the same results without it.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from dataclasses import dataclass

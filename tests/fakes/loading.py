@@ -1,7 +1,5 @@
 """The TUI's `Load` port for lock files and contexts that are held in memory, or are on disk."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Callable, Iterable

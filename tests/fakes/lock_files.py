@@ -1,7 +1,5 @@
 """Sample lock files with matching audits."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Module calls on disk with fake source resolution, and helpers for the modules screen."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import threading

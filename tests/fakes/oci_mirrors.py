@@ -1,7 +1,5 @@
 """Deterministic OCI mirror results for fake releases."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """A sample pull request with the main kinds of lock file change, plus its audits and policy."""
 
-from __future__ import annotations
-
 import dataclasses
 from functools import cache
 from typing import Any

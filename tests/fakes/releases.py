@@ -1,7 +1,5 @@
 """Builders for deterministic fake releases, source results and audits."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Audited repositories in memory, as the review screen sees them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 

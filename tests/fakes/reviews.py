@@ -1,7 +1,5 @@
 """Reviews of the `every_verdict` lock file, before and after its audit."""
 
-from __future__ import annotations
-
 from fakes.lock_files import EDGE, PLANTED, every_verdict
 from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.model.provider_review import ProviderReview

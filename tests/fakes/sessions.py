@@ -1,7 +1,5 @@
 """Sessions for the `every_verdict` lock file, before and after its audit."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """An OCI index with four signatures: trusted key, unknown key, mismatched identity and invalid."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from msgspec.structs import replace

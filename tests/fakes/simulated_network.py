@@ -1,7 +1,5 @@
 """The real HTTP client with its real limits, against scripted hosts on a simulated clock."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
 from contextlib import nullcontext

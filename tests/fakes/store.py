@@ -1,7 +1,5 @@
 """An in-memory store for the policy, approvals and base revisions."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from datetime import UTC, date, datetime, time
 from pathlib import Path

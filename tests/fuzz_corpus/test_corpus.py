@@ -1,7 +1,5 @@
 """Run every input in the fuzz corpus through its target."""
 
-from __future__ import annotations
-
 from builders.tables import table
 from fuzzing.targets import CORPUS, TARGETS, load_corpus
 

@@ -1,7 +1,5 @@
 """Fuzz targets for CLI and Docker configuration: typed errors, no silently ignored settings, no leaked secrets."""
 
-from __future__ import annotations
-
 import re
 
 from fuzzing.oracle import ensure

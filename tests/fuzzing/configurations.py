@@ -3,8 +3,6 @@
 An input is a small repository. A line `--- PATH` starts a file, and the text before the first one is `unit/main.tf`.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The fuzz target for Go build information."""
 
-from __future__ import annotations
-
 from fuzzing.oracle import ensure
 from lockwarden.core.archives.go_build_info import read_go_build
 from lockwarden.core.archives.writable_data import HEADERS_SIZE, find_writable_data

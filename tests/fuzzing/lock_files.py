@@ -1,7 +1,5 @@
 """Fuzz target for lock files: parsing, rendering and editing must preserve the content."""
 
-from __future__ import annotations
-
 import re
 
 from builders.reading import edited, parse

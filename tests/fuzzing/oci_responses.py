@@ -1,10 +1,8 @@
 """Fuzz targets for OCI registry response bodies and headers."""
 
-from __future__ import annotations
-
 from collections.abc import Coroutine, Mapping
 from types import MappingProxyType
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx
 
@@ -26,7 +24,6 @@ from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.oci_references import Digest
 
-_T = TypeVar("_T")
 _REGISTRY = httpx.URL("https://registry.example.test/v2/")
 _REQUEST = TokenRequest(
     realm=httpx.URL("https://registry.example.test/token"), service="s", scope="repository:a:pull", plain_secrets=False
@@ -105,12 +102,12 @@ def _document(body: bytes) -> HttpDocument:
     )
 
 
-def _run_sync(coroutine: Coroutine[Any, Any, _T]) -> _T | None:
+def _run_sync[T](coroutine: Coroutine[Any, Any, T]) -> T | None:
     """Run a coroutine that never suspends. Return None if it raises SourceError."""
     try:
         coroutine.send(None)
     except StopIteration as stop:
-        value: _T = stop.value
+        value: T = stop.value
         return value
     except SourceError:
         return None

@@ -1,7 +1,5 @@
 """Fuzz targets for OpenPGP packets, ASCII armor, key blocks and GnuPG key listings."""
 
-from __future__ import annotations
-
 from fuzzing.oracle import ensure
 from lockwarden.core.signatures.armor import ArmorError, armor_kind, decode_armor
 from lockwarden.core.signatures.colons import read_certificates, read_time

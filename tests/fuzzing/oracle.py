@@ -1,7 +1,5 @@
 """Invariant checks for fuzz targets."""
 
-from __future__ import annotations
-
 
 class InvariantError(AssertionError):
     """A fuzz input violated a parser invariant."""

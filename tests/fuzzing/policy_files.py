@@ -1,7 +1,5 @@
 """Fuzz targets for policy and approvals files: no block is skipped, and appending preserves existing blocks."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

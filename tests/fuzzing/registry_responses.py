@@ -1,7 +1,5 @@
 """Fuzz targets for registry and network mirror responses: JSON documents and SHA256SUMS."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re
@@ -124,5 +122,5 @@ def _plain_json(data: bytes) -> Any:
         return None
     try:
         return json.loads(data, object_pairs_hook=reject_duplicates)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None

@@ -1,7 +1,5 @@
 """All fuzz targets, keyed by their directory name in `fuzz/corpus.txt`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import cache
 from pathlib import Path

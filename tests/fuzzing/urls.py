@@ -1,7 +1,5 @@
 """Fuzz target for validating and redacting server-supplied URLs."""
 
-from __future__ import annotations
-
 import httpx
 
 from fuzzing.oracle import ensure

@@ -1,7 +1,5 @@
 """Property tests: corrupt archives raise only ArchiveError, and ambiguous archives get no h1 hash."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Property tests: with `--base`, a change cannot improve its exit code by altering the rules that apply to it."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Property tests for parsing and resolving merge conflicts in lock files."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from builders.audits import ADDRESS, VERSION, h1, zh

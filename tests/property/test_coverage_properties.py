@@ -1,7 +1,5 @@
 """Property tests for predicting whether `init` accepts a package."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from builders.audits import FOLDER, LINUX, MIRROR, ORIGIN, audit, h1, listed, make_source_result, package, reported, zh

@@ -1,7 +1,5 @@
 """Property tests for signed approvals: tampering is rejected, and malformed input never crashes."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path

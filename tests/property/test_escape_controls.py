@@ -1,7 +1,5 @@
 """Property tests for escaping control, invisible and bidirectional characters in untrusted text."""
 
-from __future__ import annotations
-
 import unicodedata
 
 from hypothesis import given

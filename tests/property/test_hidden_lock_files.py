@@ -1,7 +1,5 @@
 """Property test: hiding lock files never improves the exit code of `check -r --base`."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Callable
 from pathlib import Path

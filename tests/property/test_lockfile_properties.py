@@ -1,7 +1,5 @@
 """Property tests for parsing, rendering and editing lock files, versions and constraints."""
 
-from __future__ import annotations
-
 import base64
 from collections import Counter
 from typing import Any

@@ -1,7 +1,5 @@
 """Property tests: untrusted text cannot inject CI runner commands into reports or logs."""
 
-from __future__ import annotations
-
 import json
 from xml.etree import ElementTree as ET
 

@@ -1,7 +1,5 @@
 """Property tests for parsing, pinning and redacting module sources."""
 
-from __future__ import annotations
-
 from builders.module_calls import extract_module_calls
 from hypothesis import example, given
 from hypothesis import strategies as st

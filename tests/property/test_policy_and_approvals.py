@@ -1,12 +1,10 @@
 """Property tests for writing and parsing policy and approvals files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from datetime import UTC, date, datetime
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 from builders.reviews import entry_text, lock_file
 from builders.strategies import audits
@@ -35,8 +33,6 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.versions import Version
 
-T = TypeVar("T")
-E = TypeVar("E", bound=OwnFileError)
 DAY: Final = date(2026, 11, 28)
 texts = st.text(st.characters(exclude_categories=["Cs"]), max_size=40)
 names = texts.filter(lambda text: text.strip())
@@ -108,7 +104,7 @@ def read(data: bytes) -> Policy:
     return read_policy(data, path=POLICY_FILE_NAME, folder=Path("/srv/repository"))
 
 
-def result_or_error(parse: Callable[[], T], error: type[E]) -> T | E:
+def result_or_error[E: OwnFileError, T](parse: Callable[[], T], error: type[E]) -> T | E:
     try:
         return parse()
     except error as exc:

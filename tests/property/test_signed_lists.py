@@ -1,7 +1,5 @@
 """Property tests: signed checksums apply only to their own release and take precedence over unsigned claims."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from builders.registry_cases import (

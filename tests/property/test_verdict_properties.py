@@ -1,7 +1,5 @@
 """Property tests for verdicts: more evidence never worsens a verdict, and a failed request never confirms a hash."""
 
-from __future__ import annotations
-
 from builders.audits import LINUX, reported
 from builders.strategies import PLATFORMS, audits, dispositions, hashes, observations_by, worlds
 from builders.thorough import with_fewer_examples

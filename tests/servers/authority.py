@@ -1,7 +1,5 @@
 """A per-session certificate authority, and the server certificate shared by all test hosts."""
 
-from __future__ import annotations
-
 import ssl
 from dataclasses import dataclass
 from pathlib import Path

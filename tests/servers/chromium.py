@@ -1,7 +1,5 @@
 """Drive headless Chromium over the DevTools protocol, using pipes and no external network."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import json

@@ -1,7 +1,5 @@
 """A real Dask scheduler and workers, running in threads of the test process."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

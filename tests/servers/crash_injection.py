@@ -4,8 +4,6 @@ A step is a call that modifies the file system. A write counts as two steps, to 
 be single-threaded, so tests run it in a dedicated process.
 """
 
-from __future__ import annotations
-
 import builtins
 import io
 import os

@@ -1,7 +1,5 @@
 """An isolated environment for subprocesses started by tests."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Inject the server faults listed in `tests/conformance/recorded_faults.json`."""
 
-from __future__ import annotations
-
 import gzip
 import itertools
 import json

@@ -1,7 +1,5 @@
 """Serve the static conformance files under any host name."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cache

@@ -1,7 +1,5 @@
 """Cache gpg results across in-process commands."""
 
-from __future__ import annotations
-
 import contextlib
 import copy
 import re

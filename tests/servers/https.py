@@ -4,8 +4,6 @@ It speaks HTTP/1.1 with keep-alive and uses one thread per connection. Content-L
 overrides it. A handler raises `ConnectionFault` to simulate a transport failure.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import ssl

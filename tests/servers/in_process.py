@@ -1,7 +1,5 @@
 """Run a command in the test process with an isolated environment, directory, streams and signal handlers."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import io

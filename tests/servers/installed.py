@@ -1,7 +1,5 @@
 """Run the `lockwarden` command in the test process, a subprocess or a terminal."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import sys

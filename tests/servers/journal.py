@@ -1,7 +1,5 @@
 """An ordered log of the requests received by a server or proxy."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The threaded loopback server that all test servers build on."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import socketserver

@@ -1,7 +1,5 @@
 """An in-memory HTTP transport for tests that do not depend on connection behaviour."""
 
-from __future__ import annotations
-
 import asyncio
 
 import httpx

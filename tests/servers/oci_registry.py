@@ -4,8 +4,6 @@ Artifacts use the same layout as `oras` and `docker`. `TokenGate` adds token aut
 registries.
 """
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import hashlib

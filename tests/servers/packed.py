@@ -5,8 +5,6 @@ final newline therefore appears as a lone `|`. Backslashes and bytes outside pri
 as `\\`, `\r` and `\xff`.
 """
 
-from __future__ import annotations
-
 import atexit
 import fcntl
 import os

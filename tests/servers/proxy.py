@@ -4,8 +4,6 @@ With HTTPS_PROXY set, a real client reaches `https://registry.example.test/` wit
 requests are rejected, so test traffic stays on the machine.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fnmatch
 import select

@@ -1,7 +1,5 @@
 """Seeded random fault injection for test servers."""
 
-from __future__ import annotations
-
 import random
 import threading
 from collections import Counter, defaultdict

@@ -1,7 +1,5 @@
 """Share expensive test data between pytest workers."""
 
-from __future__ import annotations
-
 import fcntl
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Route requests from in-process commands straight to the test servers, bypassing sockets."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Iterator

@@ -1,7 +1,5 @@
 """Run the real `terraform` against the test servers."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

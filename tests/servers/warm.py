@@ -4,8 +4,6 @@ Signals, terminals, streams and exit codes behave as in the installed command. T
 variables read at import time, must use the installed command.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import fcntl

@@ -1,7 +1,5 @@
 """Run the command through the fork server. Usage: `python -IS warm_client.py SOCKET ARGS...`."""
 
-from __future__ import annotations
-
 import json
 import os
 import socket

@@ -3,8 +3,6 @@
 It exits when the last client disconnects.
 """
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import importlib

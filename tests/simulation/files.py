@@ -80,7 +80,7 @@ class Tree:
     files: dict[str, str]
 
     @classmethod
-    def read(cls, setup: SetUp, top: Path) -> "Tree":
+    def read(cls, setup: SetUp, top: Path) -> Tree:
         files = {}
         for directory, subdirectories, names in os.walk(top):
             subdirectories[:] = set(subdirectories) - {".git", CLONE}
@@ -182,16 +182,16 @@ class Tree:
         blocks = self.read_rules(root, "require", entry.address)
         return any("h1" in block.read("schemes") and count < len(block.read("platforms")) for block in blocks)
 
-    def list_touched_roots(self, base: "Tree") -> list[str]:
+    def list_touched_roots(self, base: Tree) -> list[str]:
         return [root for root in self.roots if self.read_inputs(root) != base.read_inputs(root)]
 
-    def find_earlier_root(self, root: str, base: "Tree") -> str | None:
+    def find_earlier_root(self, root: str, base: Tree) -> str | None:
         """Return where a root was at the base. Its own file names its state, so no two roots have the same."""
         if root in base.roots:
             return root
         return next((old for old in base.roots if base.read_state(old) == self.read_state(root)), None)
 
-    def read_earlier_entries(self, root: str, base: "Tree") -> dict[str, LockEntry]:
+    def read_earlier_entries(self, root: str, base: Tree) -> dict[str, LockEntry]:
         """Return a root's entries at the base, wherever the root was."""
         if root in self.roots:
             root = self.find_earlier_root(root, base) or root

@@ -35,7 +35,7 @@ class SetUp:
         return "SetUp({})".format(", ".join(f'{name}="{getattr(self, name)}"' for name in changed))
 
     @classmethod
-    def choose(cls, rng: Random) -> "SetUp":
+    def choose(cls, rng: Random) -> SetUp:
         return cls(**{name: rng.choices(values, _WEIGHTS.get(name))[0] for name, values in CHOICES.items()})
 
     @property

@@ -18,13 +18,13 @@ class Sides:
     """The old tip of a force push."""
 
     @classmethod
-    def of_merge(cls, repository: Repository) -> "Sides":
+    def of_merge(cls, repository: Repository) -> Sides:
         """HEAD is the merge commit."""
         before, after, main = map(repository.read_commit, ("HEAD^1", "HEAD", "HEAD^2"))
         return cls("a merge", before, after, _read_default_branch(repository), merged=(main,))
 
     @classmethod
-    def of_push(cls, repository: Repository) -> "Sides":
+    def of_push(cls, repository: Repository) -> Sides:
         """HEAD is about to be pushed."""
         old_tip = repository.find_pushed_tip()
         own_commits = _count_commits_since(repository, repository.main)

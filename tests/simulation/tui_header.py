@@ -16,7 +16,7 @@ class Header:
     has_lock_files: bool
 
     @classmethod
-    def read(cls, team: Team, *, root: str | None = None, has_token: bool) -> "Header":
+    def read(cls, team: Team, *, root: str | None = None, has_token: bool) -> Header:
         unstaged = team.git("ls-files", "--modified", "--others", "--exclude-standard").splitlines()
         text = team.ask_tui(root, has_token=has_token)
         return cls(text, root is not None, unstaged, has_lock_files=bool(team.read().lock_files))

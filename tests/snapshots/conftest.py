@@ -1,7 +1,5 @@
 """Fixtures for TUI snapshots. Only one Python version may update them, to keep them stable."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterator
 from typing import Any

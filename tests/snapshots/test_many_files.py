@@ -1,7 +1,5 @@
 """Snapshots of a change to several roots: each tab, the list by root, and the diff before writing."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Snapshots of the merge conflict screen. Inspect a changed snapshot before accepting it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Snapshots of the main screens. Inspect a changed snapshot before accepting it."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Snapshots of non-GPG signers and the hashes they sign. Inspect a changed snapshot before accepting it."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """The activity line, which shows progress and stalled requests."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from fakes.audit_runner import PreparedAudit

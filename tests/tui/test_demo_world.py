@@ -1,7 +1,5 @@
 """The TUI against the demo registry, with real signatures, packages and files."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

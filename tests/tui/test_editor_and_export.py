@@ -1,7 +1,5 @@
 """The editor, browser, exports, file watching and pasted input."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Help availability, search and glossary completeness."""
 
-from __future__ import annotations
-
 import importlib
 import pkgutil
 import re

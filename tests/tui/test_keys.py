@@ -1,7 +1,5 @@
 """Key bindings of the review screen."""
 
-from __future__ import annotations
-
 import pytest
 from fakes.audit_runner import PreparedAudit
 from fakes.driver import Driver, app_of, drive

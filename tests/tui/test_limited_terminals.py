@@ -1,7 +1,5 @@
 """The TUI stays usable with 16 colours, no colour or no Unicode."""
 
-from __future__ import annotations
-
 import pytest
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import MADE_UP, every_verdict

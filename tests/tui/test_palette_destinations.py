@@ -1,7 +1,5 @@
 """Jumping to providers and lock files from the command palette."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from fakes.driver import Driver, app_of, drive

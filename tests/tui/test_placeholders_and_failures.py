@@ -1,7 +1,5 @@
 """Empty states and error handling in the TUI."""
 
-from __future__ import annotations
-
 from fakes.audit_runner import Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import HEADER, MADE_UP, RELAY, every_verdict

@@ -1,7 +1,5 @@
 """Seeded random keys, sent without waiting for repaints while results arrive, never crash the TUI."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections import Counter

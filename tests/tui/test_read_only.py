@@ -1,7 +1,5 @@
 """Read-only mode allows browsing and decisions, but never writes a file."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """TUI workflows in a real Git repository with policy and approvals files."""
 
-from __future__ import annotations
-
 import os
 from datetime import UTC, datetime
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Listing an OCI mirror's repositories on the sources screen."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field
 

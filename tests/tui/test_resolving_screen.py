@@ -1,7 +1,5 @@
 """Resolving a lock file's merge conflict in the TUI."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """Interacting with the TUI while an audit is running."""
 
-from __future__ import annotations
-
 import pytest
 from fakes.audit_runner import LINUX, SOURCES, Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive

@@ -1,7 +1,5 @@
 """User settings for key bindings, columns and the theme."""
 
-from __future__ import annotations
-
 from contextvars import copy_context
 
 from fakes.driver import Driver, app_of, drive

@@ -1,7 +1,5 @@
 """Untrusted text is displayed literally, never interpreted as markup or escape sequences."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

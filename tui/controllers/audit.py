@@ -8,7 +8,7 @@ from functools import partial
 from itertools import groupby
 from operator import itemgetter
 from time import monotonic
-from typing import Final, TypeAlias
+from typing import Final
 
 from textual.app import App
 from textual.message import Message
@@ -43,7 +43,7 @@ _MAX_QUIT_SECONDS: Final = 3.0
 """The comparison can send requests, and a source that does not respond must not keep the user in the TUI."""
 _FLUSH_GROUP: Final = "results"
 
-_QueuedEvent: TypeAlias = tuple[ClientSettings, AuditEvent]
+type _QueuedEvent = tuple[ClientSettings, AuditEvent]
 
 
 class EventsArrived(Message):

@@ -3,8 +3,6 @@
 A text names at most one key, as "press ⟨name⟩ to …".
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Render the reasons for a verdict, and information about a provider and its lock file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from msgspec import Struct

@@ -6,7 +6,6 @@ A screen can list several refusals. A key is bound only if they all mean the sam
 from collections import defaultdict
 from collections.abc import Iterator
 from functools import partial
-from typing import TypeVar
 
 from lockwarden.core.fix.model import FixResult
 from lockwarden.core.reports.model.findings import iter_file_level_findings
@@ -16,12 +15,10 @@ from lockwarden.tui.render.hints import list_hint_keys
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.hint_keys import HintKeysScreen, get_binding
 
-_Remedy = TypeVar("_Remedy", bound=Remedy)
 
-
-def find_only_remedy(result: FixResult, kind: type[_Remedy]) -> tuple[_Remedy, tuple[str, ...]] | None:
+def find_only_remedy[Kind: Remedy](result: FixResult, kind: type[Kind]) -> tuple[Kind, tuple[str, ...]] | None:
     """Return the refusals' remedy of this kind with its lock files, or None unless there is exactly one."""
-    paths: defaultdict[_Remedy, dict[str, None]] = defaultdict(dict)
+    paths: defaultdict[Kind, dict[str, None]] = defaultdict(dict)
     for path, hint in _iter_hints(result):
         if (remedy := find_remedy(hint, kind)) is not None:
             paths[remedy][path] = None

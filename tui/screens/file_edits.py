@@ -85,7 +85,7 @@ class Proposal(NamedTuple):
     edits: Sequence[FileEdit]
     notes: tuple[str, ...]
     on_written: Callable[[], object] | None = None
-    with_other_keys: "Proposal | None" = None
+    with_other_keys: Proposal | None = None
     """For a pin, the edits that also pin the keys that it would lock out."""
     pins: frozenset[str] = frozenset()
     """The fingerprints of those keys."""

@@ -2,15 +2,12 @@
 
 from collections.abc import Callable, Mapping
 from types import MappingProxyType
-from typing import TypeVar
 
 from textual.binding import Binding
 from textual.screen import Screen
 
 from lockwarden.tui.render.hints import KEYS, get_configured_keys
 from lockwarden.tui.screens.bindings import BINDINGS_BY_ID
-
-_Result = TypeVar("_Result")
 
 
 def get_binding(name: str) -> Binding:
@@ -23,7 +20,7 @@ def name_hint_action(name: str) -> str:
     return f"follow_hint({name!r})"
 
 
-class HintKeysScreen(Screen[_Result]):
+class HintKeysScreen[Result](Screen[Result]):
     _offers: Mapping[str, Callable[[], object]] = MappingProxyType({})
 
     def has_key(self, name: str) -> bool:

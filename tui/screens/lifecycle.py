@@ -6,7 +6,7 @@ screen is mounted.
 """
 
 from collections.abc import Callable
-from typing import Any, ClassVar, TypeVar
+from typing import Any, ClassVar
 
 from textual import events
 from textual._compositor import CompositorMap
@@ -18,16 +18,14 @@ from textual.widgets import Input
 
 from lockwarden.tui.screens.hint_keys import HintKeysScreen
 
-_Result = TypeVar("_Result")
 
-
-class GuardedScreen(HintKeysScreen[_Result]):
+class GuardedScreen[Result](HintKeysScreen[Result]):
     ANSWERS: ClassVar[frozenset[str]] = frozenset()
     """The actions that are ignored until the screen is drawn. "press" is enter on a button."""
     IS_FORM: ClassVar[bool] = False
     """Whether the dialogs of workers wait until this screen is closed."""
 
-    _last_layout: "CompositorMap | None" = None
+    _last_layout: CompositorMap | None = None
 
     def _refresh_layout(self, size: Size | None = None, scroll: bool = False) -> None:
         """Make Textual compare a new layout with the one that it last painted.
@@ -82,10 +80,10 @@ class GuardedScreen(HintKeysScreen[_Result]):
 
         self.watch(self.app, state, redraw_if_open, init=init)
 
-    def dismiss(self, result: _Result | None = None) -> AwaitComplete:
+    def dismiss(self, result: Result | None = None) -> AwaitComplete:
         """Close the screen if it is on top. Textual would close whichever screen is."""
         return super().dismiss(result) if self.is_on_top else AwaitComplete()
 
 
-class GuardedDialog(GuardedScreen[_Result], ModalScreen[_Result]):
+class GuardedDialog[Result](GuardedScreen[Result], ModalScreen[Result]):
     """A modal screen with the same guards."""

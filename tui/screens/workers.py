@@ -24,7 +24,7 @@ def is_in_worker() -> bool:
     worker = active_worker.get(None)
     if worker is None:
         return False
-    # From Python 3.12 on, a worker runs up to its first wait before Textual has stored its task.
+    # A worker runs up to its first wait before Textual has stored its task.
     return worker._task is None or worker._task is asyncio.current_task()
 
 

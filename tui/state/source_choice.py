@@ -1,7 +1,5 @@
 """The immutable draft edited on the sources screen."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import StrEnum
 from typing import Final, Self, assert_never

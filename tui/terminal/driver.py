@@ -174,7 +174,7 @@ class TerminalDriver(LinuxDriver):
         """Run Textual's input loop. Return False if it failed on a key and should be restarted."""
         try:
             super().run_input_thread()
-        except (ValueError, ArithmeticError, LookupError):  # For example, an invalid code point.
+        except ValueError, ArithmeticError, LookupError:  # For example, an invalid code point.
             return False
         return True
 
@@ -238,7 +238,7 @@ class TerminalDriver(LinuxDriver):
                 sys.__stderr__.write(chunk)
                 if self._output_queue.empty():
                     sys.__stderr__.flush()
-            except (OSError, ValueError):
+            except OSError, ValueError:
                 self._report_disconnect()
 
     def close(self) -> None:

@@ -1,5 +1,7 @@
 """Avoid the repainting and layout that Textual would do for lines and sizes that have not changed."""
 
+from __future__ import annotations
+
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

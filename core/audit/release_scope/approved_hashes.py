@@ -3,8 +3,6 @@
 No package of the origin has the `h1` of a patched build. A search for that hash would download every platform.
 """
 
-from __future__ import annotations
-
 from msgspec import Struct
 from msgspec.structs import replace
 

@@ -5,21 +5,18 @@ import heapq
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 from itertools import count
-from typing import Generic, TypeVar
-
-_Rank = TypeVar("_Rank", bound=tuple[int, ...])
 
 
-class RankedSlots(Generic[_Rank]):
-    def __init__(self, has_room: Callable[[_Rank, Sequence[_Rank]], bool]) -> None:
+class RankedSlots[Rank: tuple[int, ...]]:
+    def __init__(self, has_room: Callable[[Rank, Sequence[Rank]], bool]) -> None:
         """`has_room` receives the rank that is next in line, and the ranks that hold a slot."""
         self._has_room = has_room
-        self._holders: list[_Rank] = []
-        self._waiting: list[tuple[_Rank, int, asyncio.Future[None]]] = []
+        self._holders: list[Rank] = []
+        self._waiting: list[tuple[Rank, int, asyncio.Future[None]]] = []
         self._arrivals = count()
 
     @asynccontextmanager
-    async def hold(self, rank: _Rank) -> AsyncIterator[None]:
+    async def hold(self, rank: Rank) -> AsyncIterator[None]:
         granted: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         heapq.heappush(self._waiting, (rank, next(self._arrivals), granted))
         self.grant_free_slots()

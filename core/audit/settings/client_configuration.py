@@ -83,7 +83,7 @@ class ClientConfiguration(Struct, frozen=True, kw_only=True, dict=True):
     @property
     def oci_credentials(self) -> OciCredentialStore:
         """The OCI credential store, shared by all threads so that files are read and helpers run only once."""
-        with self._lock:  # cached_property is not thread-safe since Python 3.12.
+        with self._lock:  # cached_property is not thread-safe.
             return self._oci_credentials
 
     @cached_property

@@ -27,6 +27,6 @@ def _detect_client(path: str, finder: ContextFinder) -> Client | None:
         if not finder.trusts_working_tree:
             return finder.apply_client_rules(read_for_client(Path(path), finder.second_reader)).client
         data = read_bytes(Path(path, LOCK_FILE_NAME) if is_directory(path) else Path(path))
-    except (GitError, LockFileError, OSError, SyntaxProblem, ValueError):
+    except GitError, LockFileError, OSError, SyntaxProblem, ValueError:
         return None  # The command reports the error when it loads the file.
     return client_named_in(data) or Client.OPENTOFU

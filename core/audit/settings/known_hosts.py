@@ -1,7 +1,5 @@
 """The hosts that `--fetch-known-modules` may contact. The base revision chooses them, and the change cannot add one."""
 
-from __future__ import annotations
-
 import re
 import threading
 from collections.abc import Iterator

@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import StrEnum
 from pathlib import Path
 from types import MappingProxyType
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import msgspec
 from msgspec import Struct
@@ -38,7 +38,6 @@ _TYPOGRAPHIC: Final = LazyPattern(r"[\u00a0\u200b\u2018\u2019\u201c\u201d]")
 _KEY: Final = r"""(?:[A-Za-z0-9_-]+|"[^"\n]*"|'[^'\n]*')"""
 _ENTRY: Final = LazyPattern(rf"^\s*({_KEY}(?:\s*\.\s*{_KEY})*)\s*=")
 _TABLE: Final = LazyPattern(rf"^\s*\[\s*({_KEY}(?:\s*\.\s*{_KEY})*)\s*\]")
-_T = TypeVar("_T", bound=StrEnum)
 
 
 class UserSettings(Struct, frozen=True, kw_only=True):
@@ -202,7 +201,7 @@ class _SettingsParser:
                 )
         return {entry: text for entry, text in entries.items() if isinstance(text, str)}
 
-    def _read_enum(self, document: Mapping[str, Any], name: str, kind: type[_T]) -> _T | None:
+    def _read_enum[T: StrEnum](self, document: Mapping[str, Any], name: str, kind: type[T]) -> T | None:
         value = self._read_string(document, name)
         if value in {"", AUTO}:
             return None

@@ -1,7 +1,5 @@
 """Worker tasks that download and hash packages for an audit. Workers persist nothing."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Final

@@ -5,18 +5,16 @@ import threading
 import time
 from collections.abc import Callable, Coroutine
 from contextlib import AbstractAsyncContextManager, AsyncExitStack
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 _IDLE_TIMEOUT: Final = 900.0
 """Seconds before an unused resource counts as abandoned by its coordinator."""
-_Open = TypeVar("_Open")
-_Result = TypeVar("_Result")
 
 
-class _PooledResource(Generic[_Open]):
+class _PooledResource[Open]:
     """An open resource whose event loop runs in a daemon thread."""
 
-    def __init__(self, manager: AbstractAsyncContextManager[_Open]) -> None:
+    def __init__(self, manager: AbstractAsyncContextManager[Open]) -> None:
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, name="lockwarden-held", daemon=True)
         self._thread.start()
@@ -25,7 +23,7 @@ class _PooledResource(Generic[_Open]):
         self._last_used = time.monotonic()
         self._resource = self._wait(self._stack.enter_async_context(manager))
 
-    def _wait(self, work: Coroutine[Any, Any, _Result]) -> _Result:
+    def _wait[Result](self, work: Coroutine[Any, Any, Result]) -> Result:
         return asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
     def is_idle(self, seconds: float) -> bool:
@@ -34,14 +32,14 @@ class _PooledResource(Generic[_Open]):
     def begin(self) -> None:
         self._active_tasks += 1
 
-    def run(self, work: Callable[[_Open], Coroutine[Any, Any, _Result]]) -> _Result:
+    def run[Result](self, work: Callable[[Open], Coroutine[Any, Any, Result]]) -> Result:
         return self._wait(work(self._resource))
 
     def end(self) -> None:
         self._active_tasks -= 1
         self._last_used = time.monotonic()
 
-    def call_soon(self, callback: Callable[[_Open], object]) -> None:
+    def call_soon(self, callback: Callable[[Open], object]) -> None:
         self._loop.call_soon_threadsafe(callback, self._resource)
 
     def close(self) -> None:
@@ -51,19 +49,19 @@ class _PooledResource(Generic[_Open]):
         self._loop.close()
 
 
-class ResourcePool(Generic[_Open]):
+class ResourcePool[Open]:
     """Open resources, keyed by their encoded settings. Methods are blocking and thread-safe."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._resources: dict[bytes, _PooledResource[_Open]] = {}
+        self._resources: dict[bytes, _PooledResource[Open]] = {}
 
-    def run(
+    def run[Result](
         self,
         settings: bytes,
-        open_resource: Callable[[], AbstractAsyncContextManager[_Open]],
-        work: Callable[[_Open], Coroutine[Any, Any, _Result]],
-    ) -> _Result:
+        open_resource: Callable[[], AbstractAsyncContextManager[Open]],
+        work: Callable[[Open], Coroutine[Any, Any, Result]],
+    ) -> Result:
         """Run `work` with the resource for `settings`, opening it on first use."""
         with self._lock:
             resource = self._resources.get(settings)
@@ -81,7 +79,7 @@ class ResourcePool(Generic[_Open]):
         for settings in [key for key, resource in self._resources.items() if resource.is_idle(seconds)]:
             self._resources.pop(settings).close()
 
-    def broadcast(self, callback: Callable[[_Open], object]) -> None:
+    def broadcast(self, callback: Callable[[Open], object]) -> None:
         """Schedule `callback` on every open resource without waiting for it."""
         for resource in tuple(self._resources.values()):
             resource.call_soon(callback)

@@ -81,7 +81,7 @@ def _decode_json(data: bytes, path: str) -> _Content:
     try:
         json.loads(data)
         return read_json(data, _Content, whole=True)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         # Suppress the cause, which would contain secrets.
         raise DockerFileError(f"{path} is not a valid Docker-style JSON configuration file") from None
 
@@ -99,7 +99,7 @@ def _parse_entries(content: _Content, path: str) -> list[AuthEntry]:
 def _decode_base64(text: str, path: str) -> bytes:
     try:
         return base64.b64decode(text.replace("\r", "").replace("\n", ""), validate=True)
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         # Suppress the cause, which would contain secrets.
         raise DockerFileError(f"{path} contains an `auth` value that is not valid base64") from None
 

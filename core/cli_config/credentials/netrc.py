@@ -29,7 +29,7 @@ class Netrc(Struct, frozen=True):
     path: str = ""
     """Empty if no file was read."""
 
-    def without_default(self) -> "Netrc":
+    def without_default(self) -> Netrc:
         """Return only the entries that name a machine."""
         return Netrc({host: login for host, login in self.logins.items() if host != _DEFAULT}, self.path)
 
@@ -65,7 +65,7 @@ def load_netrc(client_env: ClientEnvironment, files: ConfigFiles, *, allow_defau
     path = locate_netrc(client_env)
     try:
         data = b"" if path is None else files.read(Path(path))
-    except (OSError, ValueError, SyntaxProblem):
+    except OSError, ValueError, SyntaxProblem:
         data = b""
     return Netrc(parse_netrc(data, allow_default=allow_default).logins, str(path) if data else "")
 

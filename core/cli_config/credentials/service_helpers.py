@@ -73,7 +73,7 @@ def parse_helper_json(stdout: bytes) -> dict[str, object] | None:
     try:
         check_json_depth(stdout)
         value = json.loads(stdout, parse_constant=_reject_constant)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     if value is None:
         return {}
@@ -95,7 +95,7 @@ def _iter_helper_files(directories: Iterable[PurePath]) -> Iterator[Path]:
 def _list_directory(directory: Path) -> list[str]:
     try:
         return sorted(path.name for path in directory.iterdir())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return []
 
 

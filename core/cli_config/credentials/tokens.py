@@ -59,7 +59,7 @@ class TokenStore:
         self._lock = Lock()
         self._helper_results: dict[str, Secret | NoAnswerError | None] = {}
 
-    def without_helper(self) -> "TokenStore":
+    def without_helper(self) -> TokenStore:
         """Return a store with only the tokens from variables and `credentials` blocks."""
         return TokenStore(self._config, self._environ)
 

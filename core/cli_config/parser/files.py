@@ -26,7 +26,7 @@ class FilesOnDisk:
     def exists(self, path: PurePath) -> bool:
         try:
             return Path(path).exists()
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return False
 
     def read(self, path: Path) -> bytes:

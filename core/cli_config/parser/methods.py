@@ -1,7 +1,7 @@
 """Parse the methods in a `provider_installation` block."""
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Final, TypeAlias
+from typing import Final
 from urllib.parse import urlsplit, urlunsplit
 
 from lockwarden.core.cli_config.parser.decoding import (
@@ -25,8 +25,8 @@ _METHOD_SUMMARY: Final = "Invalid provider_installation method block"
 _TEMPLATE_SUMMARY: Final = "Invalid oci_mirror repository template"
 _URL_SUMMARY: Final = "Invalid URL for provider installation source"
 _PATTERNS: Final = ("include", "exclude")
-_Lists: TypeAlias = Mapping[str, tuple[str, ...]]
-_Patterns: TypeAlias = tuple[ProviderPattern, ...]
+type _Lists = Mapping[str, tuple[str, ...]]
+type _Patterns = tuple[ProviderPattern, ...]
 _PATTERN_KINDS: Final = {"include": "inclusion", "exclude": "exclusion"}
 _ARGUMENTS: Final = {
     "direct": (*_PATTERNS, "download_retry_count"),

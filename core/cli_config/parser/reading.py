@@ -1,7 +1,5 @@
 """Read and parse a single CLI configuration file."""
 
-from __future__ import annotations
-
 import codecs
 import os
 import stat

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Final, Generic, Self, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Final, Self
 
 import msgspec
 from msgspec import Struct
@@ -23,11 +23,10 @@ if TYPE_CHECKING:
     from lockwarden.core.cli_config.parser.templates import RepositoryTemplate
     from lockwarden.core.values.provider_patterns import ProviderPattern
 
-T = TypeVar("T")
 _NO_OVERRIDES: Final[Mapping[ProviderAddress, Setting[str]]] = MappingProxyType({})
 
 
-class Setting(Struct, Generic[T], frozen=True):
+class Setting[T](Struct, frozen=True):
     """A value and where it is set."""
 
     value: T
@@ -97,7 +96,7 @@ class OciMirror(InstallationMethod, frozen=True, kw_only=True):
     template: RepositoryTemplate
 
 
-Method: TypeAlias = Direct | FilesystemMirror | NetworkMirror | OciMirror
+type Method = Direct | FilesystemMirror | NetworkMirror | OciMirror
 
 
 class ProviderInstallation(Struct, frozen=True, kw_only=True):
@@ -181,8 +180,8 @@ class InvalidCredential(Struct, frozen=True, kw_only=True):
     message: str
 
 
-UsableCredential: TypeAlias = BasicCredential | TokenCredential | HelperCredential
-ConfiguredCredential: TypeAlias = UsableCredential | InvalidCredential
+type UsableCredential = BasicCredential | TokenCredential | HelperCredential
+type ConfiguredCredential = UsableCredential | InvalidCredential
 
 
 class OciCredentials(Struct, frozen=True, kw_only=True):

@@ -3,7 +3,7 @@
 import os
 from collections.abc import Callable
 from itertools import filterfalse
-from typing import Final, TypeAlias
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -20,7 +20,7 @@ from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, InputError
 from lockwarden.core.values.module_lock_path import MODULE_LOCK
 
-_Check: TypeAlias = Callable[[AuditOptions], RunResult]
+type _Check = Callable[[AuditOptions], RunResult]
 _STATE_ONLY: Final = "To check only the files as they are, pass `--no-base`"
 
 

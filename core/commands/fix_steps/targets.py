@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Callable, Sequence
-from typing import TypeAlias
 
 from msgspec.structs import replace
 
@@ -14,7 +13,7 @@ from lockwarden.core.reports.model.result import FileResult, SkippedPaths
 from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules, UnreadCause
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 
-LoadedTargets: TypeAlias = tuple[list[FixTarget], list[FileResult], tuple[SkippedPaths, ...]]
+type LoadedTargets = tuple[list[FixTarget], list[FileResult], tuple[SkippedPaths, ...]]
 
 
 async def load_with_modules(

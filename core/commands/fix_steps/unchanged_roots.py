@@ -56,7 +56,7 @@ class UnchangedRoots:
         try:
             loaded = load_lock_file(str(path), finder.second_reader, client=finder.client)
             loaded = attach_context(loaded, finder)
-        except (GitError, PolicyError):
+        except GitError, PolicyError:
             return False  # There is no commit yet, or it lacks the `--policy` file.
         if loaded.lock_file is None or may_change_result(loaded, self._affected, finder):
             return False

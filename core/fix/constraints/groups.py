@@ -2,16 +2,13 @@
 
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Sequence
-from typing import TypeVar
 
 from lockwarden.core.fix.model import FixedFile
 
-_Member = TypeVar("_Member", bound=Hashable)
 
-
-def find_connected(groups: Iterable[Sequence[_Member]]) -> list[list[_Member]]:
+def find_connected[Member: Hashable](groups: Iterable[Sequence[Member]]) -> list[list[Member]]:
     """Merge the groups that have a member in common. No group may be empty."""
-    neighbours: defaultdict[_Member, list[_Member]] = defaultdict(list)
+    neighbours: defaultdict[Member, list[Member]] = defaultdict(list)
     for first, *others in groups:
         neighbours[first] += others
         for other in others:

@@ -4,7 +4,7 @@ The second plan passes the whole gate, so an approval lifts only the refusals th
 """
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -21,9 +21,9 @@ from lockwarden.core.values.approval_remedies import ApproveVersion, Route
 from lockwarden.core.values.hints import find_remedy
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
 
-AssumedApprovals: TypeAlias = Mapping[str, Sequence[Approval]]
+type AssumedApprovals = Mapping[str, Sequence[Approval]]
 """By the lock file's path."""
-_Release: TypeAlias = tuple[ProviderAddress, Version]
+type _Release = tuple[ProviderAddress, Version]
 
 
 class PendingBuilds(NamedTuple):

@@ -27,7 +27,7 @@ def is_encoded(encoding: str) -> bool:
     return encoding.lower() == _GZIP
 
 
-async def decode_content(chunks: AsyncIterator[bytes], encoding: str) -> AsyncGenerator[bytes, None]:
+async def decode_content(chunks: AsyncIterator[bytes], encoding: str) -> AsyncGenerator[bytes]:
     """Yield decoded chunks no larger than 1 MiB or the input chunk. Raises EncodingError."""
     if not is_encoded(encoding):
         async for chunk in chunks:

@@ -9,9 +9,8 @@ import contextlib
 import socket
 import threading
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Final, TypeVar
+from typing import Final
 
-_T = TypeVar("_T")
 _STAGGER: Final = 0.25
 """Seconds before the next address is tried in parallel (RFC 8305)."""
 
@@ -50,15 +49,15 @@ class DnsResolver:
         future.set_result(outcome)
 
 
-async def connect_to_any(
-    addresses: Sequence[str], connect: Callable[[str], Awaitable[_T]], close: Callable[[_T], Awaitable[None]]
-) -> _T:
+async def connect_to_any[T](
+    addresses: Sequence[str], connect: Callable[[str], Awaitable[T]], close: Callable[[T], Awaitable[None]]
+) -> T:
     """Race staggered connection attempts, return the first to succeed and close the others.
 
     If all fail, raise the last error.
     """
     remaining = list(addresses)
-    attempts: set[asyncio.Future[_T]] = set()
+    attempts: set[asyncio.Future[T]] = set()
     failure: BaseException = OSError("the hostname does not resolve to any IP address")
     try:
         while remaining or attempts:

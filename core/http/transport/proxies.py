@@ -55,7 +55,7 @@ def uses_proxy(proxies: Mapping[str, str], url: httpx.URL) -> bool:
 def _parse_proxy(value: str, schemes: frozenset[str]) -> httpx.Proxy | None:
     try:
         proxy = httpx.Proxy(value if "://" in value else f"http://{value}")
-    except (ValueError, httpx.InvalidURL):
+    except ValueError, httpx.InvalidURL:
         return None
     url = proxy.url
     return proxy if url.scheme in schemes and url.raw_host and (url.port or 0) in range(2**16) else None

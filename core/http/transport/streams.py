@@ -130,7 +130,7 @@ class _TlsStream(_PlainStream):
                 await self._flush(timeout)
                 await self._feed(timeout)
                 continue
-            except (ssl.SSLEOFError, ssl.SSLZeroReturnError):
+            except ssl.SSLEOFError, ssl.SSLZeroReturnError:
                 break  # the HTTP layer detects truncation
             except ssl.SSLError as error:
                 raise httpcore.ReadError(str(error)) from error

@@ -60,7 +60,7 @@ def _create_system_context() -> ssl.SSLContext:
 
     try:
         return truststore.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    except (ImportError, NotImplementedError, OSError):
+    except ImportError, NotImplementedError, OSError:
         return ssl.create_default_context()
 
 
@@ -92,7 +92,7 @@ def _load_directory(context: ssl.SSLContext, directory: Path) -> None:
             if content.strip() not in bundle:
                 context.load_verify_locations(cafile=path)
                 bundle = bundle or content
-        except (OSError, ValueError):
+        except OSError, ValueError:
             continue  # like Terraform, ignore files that are not certificates
 
 
@@ -120,7 +120,7 @@ async def fetch_certificate_issuer(host: str, port: int, *, seconds: float) -> s
     try:
         async with asyncio.timeout(seconds):
             _, writer = await asyncio.open_connection(host, port, ssl=context, server_hostname=host)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""
     try:
         connection = writer.get_extra_info("ssl_object")
@@ -137,7 +137,7 @@ def parse_issuer_name(certificate: bytes) -> str:
         # A proxy's certificate often breaks a rule, such as that for serial numbers, which is no concern here.
         with warnings.catch_warnings(action="ignore"):
             issuer = x509.load_der_x509_certificate(certificate).issuer
-    except (ValueError, TypeError, x509.InvalidVersion):
+    except ValueError, TypeError, x509.InvalidVersion:
         return ""
     kinds = x509.NameOID.COMMON_NAME, x509.NameOID.ORGANIZATIONAL_UNIT_NAME, x509.NameOID.ORGANIZATION_NAME
     names = (str(attribute.value) for kind in kinds for attribute in issuer.get_attributes_for_oid(kind))

@@ -6,7 +6,7 @@ Without the option, `known` is None and every request has the default access.
 
 import asyncio
 from collections.abc import Iterable
-from typing import Final, TypeVar
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -27,7 +27,6 @@ from lockwarden.core.modules.model.resolution import (
 from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
-_Result = TypeVar("_Result")
 TRUST_HINT: Final = Hint("if you trust that host, check this change with `--fetch-modules`", Action.FETCH_MODULES)
 _PUBLIC_PACKAGE_HOST: Final = "github.com"
 """Both public registries list only modules that are on GitHub."""
@@ -101,7 +100,7 @@ def select_http_client(network: Network, access: Access) -> HttpClient:
     return http
 
 
-def explain_withheld_login(result: _Result, access: Access) -> _Result | Unresolved:
+def explain_withheld_login[Result](result: Result, access: Access) -> Result | Unresolved:
     """Replace the usual advice to configure a login, which would not be sent."""
     if access.is_anonymous and isinstance(result, Unresolved) and result.status in _DENIALS:
         reason = f"{result.reason}. No login was sent, because the base uses no module from that host"

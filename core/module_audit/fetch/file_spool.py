@@ -27,7 +27,7 @@ class FileSpool:
         self._lock = threading.Lock()
         self._file: IO[bytes] | None = None
 
-    def add(self, files: Iterable[tuple[str, bytes | None]]) -> "SpooledFiles":
+    def add(self, files: Iterable[tuple[str, bytes | None]]) -> SpooledFiles:
         """Store a package's files, one at a time. Raises OSError."""
         extents: dict[str, _Extent | None] = {}
         size = 0

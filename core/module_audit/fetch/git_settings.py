@@ -144,7 +144,7 @@ class UserGit:
         self.environ["PATH"] = os.pathsep.join(get_search_path(environ))
 
     @classmethod
-    def from_runtime(cls, runtime: Runtime) -> "UserGit":
+    def from_runtime(cls, runtime: Runtime) -> UserGit:
         first = Path(runtime.paths[0])
         directory = next(filter(os.path.isdir, (first, first.parent)), Path.cwd())
         is_under_review = bool(runtime.untrusted.roots)
@@ -160,7 +160,7 @@ class UserGit:
             limits_hosts=runtime.known_hosts is not None,
         )
 
-    def for_request(self, *, is_anonymous: bool) -> "UserGit":
+    def for_request(self, *, is_anonymous: bool) -> UserGit:
         """Return a copy with which Git sends no login at all if `is_anonymous`."""
         user = copy(self)
         user.is_anonymous = is_anonymous

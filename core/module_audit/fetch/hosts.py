@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Final, TypeVar, assert_never
+from typing import Final, assert_never
 from urllib.parse import urlsplit
 
 from msgspec.structs import replace
@@ -22,7 +22,6 @@ from lockwarden.core.modules.model.resolution import (
 from lockwarden.core.values import Action, Client, Hint, ProblemCode
 from lockwarden.core.values.errors import NotThereError, SourceError
 
-_Result = TypeVar("_Result")
 _HOST_FAILURES: Final = frozenset(
     {
         ProblemCode.CONNECTION_REFUSED,
@@ -46,9 +45,9 @@ class ModuleHosts:
         self._reachable: set[str] = set()
         self._failures: dict[str, Unresolved] = {}
 
-    async def contact(
-        self, request: ModuleRequest, operation: Callable[[], Awaitable[_Result]]
-    ) -> _Result | Unresolved:
+    async def contact[Result](
+        self, request: ModuleRequest, operation: Callable[[], Awaitable[Result]]
+    ) -> Result | Unresolved:
         """Run an operation that talks to the request's host. A SourceError is returned as `Unresolved`."""
         host = route = get_request_host(request)
         if isinstance(request, GitRepository):
@@ -93,7 +92,7 @@ def _report_blocked(host: str) -> Unresolved:
     )
 
 
-async def _attempt(operation: Callable[[], Awaitable[_Result]], host: str) -> _Result | Unresolved:
+async def _attempt[Result](operation: Callable[[], Awaitable[Result]], host: str) -> Result | Unresolved:
     try:
         result = await operation()
     except SourceError as error:

@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import Final, TypeAlias, assert_never
+from typing import Final, assert_never
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -74,8 +74,8 @@ class ResolvedSource(Struct, frozen=True, kw_only=True):
     subdirectory: str = ""
 
 
-SourceResolution: TypeAlias = ResolvedSource | Unresolved
-_DecideAccess: TypeAlias = Callable[[ModuleRequest], Awaitable[Access | Unresolved]]
+type SourceResolution = ResolvedSource | Unresolved
+type _DecideAccess = Callable[[ModuleRequest], Awaitable[Access | Unresolved]]
 
 
 class ModuleResolver:

@@ -77,7 +77,7 @@ def load_module_manifest(
     """Read a root's `modules.json`. If it is missing or invalid, nothing is installed."""
     try:
         return parse_module_manifest(read(root / (data_directory or DEFAULT_DATA_DIRECTORY) / MANIFEST) or b"")
-    except (UnreadableProblem, BodyError):
+    except UnreadableProblem, BodyError:
         return {}
 
 

@@ -3,8 +3,6 @@
 Validation and error messages follow OpenTofu (`internal/getmodules/oci_getter.go`).
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

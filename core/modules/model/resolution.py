@@ -1,7 +1,7 @@
 """Requests and results for resolving a module source to a commit or digest."""
 
 import re
-from typing import Final, TypeAlias, assert_never
+from typing import Final, assert_never
 from urllib.parse import quote
 
 from msgspec import Struct
@@ -32,7 +32,7 @@ class ArchiveUrl(Struct, frozen=True):
     """The archive format. Empty to detect it from the content."""
 
 
-PackageSource: TypeAlias = OciModuleSource | GitRepository | ArchiveUrl
+type PackageSource = OciModuleSource | GitRepository | ArchiveUrl
 
 
 class Access(Struct, frozen=True, kw_only=True):
@@ -254,7 +254,7 @@ class RegistryModule(Struct, frozen=True):
     """For a source on localterraform.com, the host that this name stands for."""
 
 
-ModuleRequest: TypeAlias = OciModuleSource | GitRepository | ArchiveUrl | PageUrl | RegistryModule
+type ModuleRequest = OciModuleSource | GitRepository | ArchiveUrl | PageUrl | RegistryModule
 
 
 def build_module_request(source: RemoteSource, text: str) -> ModuleRequest | Unresolved:

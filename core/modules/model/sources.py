@@ -6,7 +6,7 @@ else as remote.
 
 import re
 from enum import StrEnum
-from typing import Final, TypeAlias
+from typing import Final
 
 from msgspec import Struct
 
@@ -164,7 +164,7 @@ class RemoteSource(Struct, frozen=True, kw_only=True):
         return self.url.scheme
 
 
-ModuleSource: TypeAlias = LocalSource | RegistryModuleSource | RemoteSource
+type ModuleSource = LocalSource | RegistryModuleSource | RemoteSource
 
 
 def parse_module_source(

@@ -6,7 +6,7 @@ stands for the providers that it matches and that no narrower pattern matches.
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from typing import Final, Generic, Protocol, TypeVar
+from typing import Final, Protocol
 
 from msgspec.structs import replace
 
@@ -26,9 +26,6 @@ ScopeComparer = Callable[[Policy, Policy], Iterable[RuleChange]]
 class _HasProviders(Protocol):
     @property
     def providers(self) -> tuple[ProviderPattern, ...]: ...
-
-
-_Rule = TypeVar("_Rule", bound=_HasProviders)
 
 
 def compare_each_scope(old: Policy, new: Policy, compare: ScopeComparer) -> Iterator[RuleChange]:
@@ -100,10 +97,10 @@ def _find_parent(scope: ProviderPattern, scopes: Collection[ProviderPattern]) ->
     return next((wider for wider in widen_scope(scope)[1:] if wider in scopes), None)
 
 
-class _RuleIndex(Generic[_Rule]):
+class _RuleIndex[Rule: _HasProviders]:
     """Finds the rules of one kind for a scope, without looking at the others."""
 
-    def __init__(self, rules: Sequence[_Rule]) -> None:
+    def __init__(self, rules: Sequence[Rule]) -> None:
         self._rules = rules
         self._positions: defaultdict[ProviderPattern, list[int]] = defaultdict(list)
         for position, rule in enumerate(rules):
@@ -111,7 +108,7 @@ class _RuleIndex(Generic[_Rule]):
             for pattern in rule.providers or (_ALL_PROVIDERS,):
                 self._positions[pattern].append(position)
 
-    def select(self, patterns: Iterable[ProviderPattern]) -> tuple[_Rule, ...]:
+    def select(self, patterns: Iterable[ProviderPattern]) -> tuple[Rule, ...]:
         positions = {position for pattern in patterns for position in self._positions.get(pattern, ())}
         return tuple(self._rules[position] for position in sorted(positions))
 

@@ -1,7 +1,5 @@
 """JSON models for signing keys, used in the check report and in `lockwarden.keys/1`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Literal, Self
 

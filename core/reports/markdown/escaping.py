@@ -4,8 +4,6 @@ Only words, plain numbers and sentence punctuation stay prose. Everything else g
 become markup, a link, an image, HTML, a mention, a reference or a formula.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final

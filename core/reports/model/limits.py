@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Callable, Iterable, Sequence
-from typing import Final, TypeVar
+from typing import Final
 
 from msgspec import to_builtins
 
@@ -10,7 +10,6 @@ from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import encode_hint
 
-Bounded = TypeVar("Bounded")
 _MAX_SOURCE_LENGTH: Final = 200
 MAX_RULE_ROOTS: Final = 20
 """The roots that one line names in the comparison of the old and the new rules."""
@@ -44,7 +43,7 @@ class SizeBudget:
         self.left = size
         self.omitted: dict[str, int] = {}
 
-    def take(self, name: str, items: Iterable[Bounded]) -> list[Bounded]:
+    def take[Bounded](self, name: str, items: Iterable[Bounded]) -> list[Bounded]:
         """Return the leading items that fit, and count the rest as omitted."""
         included: list[Bounded] = []
         full = False

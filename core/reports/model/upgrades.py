@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Final, TypeAlias
+from typing import Final
 
 from msgspec import Struct
 
@@ -23,7 +23,7 @@ _MAX_NAMED_ROOTS: Final = 2
 _MAX_NAMED_VERSIONS: Final = 3
 _MAX_CONSTRAINT_CHANGES: Final = 2
 
-LockedVersions: TypeAlias = Mapping[ProviderAddress, Mapping[Version, Sequence[str]]]
+type LockedVersions = Mapping[ProviderAddress, Mapping[Version, Sequence[str]]]
 """The lock files that lock each version of each provider."""
 
 

@@ -1,7 +1,5 @@
 """What a lock file is compared with: its sides, and the history of the base."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from types import MappingProxyType
 from typing import Final

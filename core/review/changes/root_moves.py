@@ -137,7 +137,7 @@ def _iter_candidates(
 
 
 def _match_under_old_name(
-    new: RootContent, deleted: Sequence[RootContent], index: "_BaseRoots"
+    new: RootContent, deleted: Sequence[RootContent], index: _BaseRoots
 ) -> Iterator[tuple[RootContent, _Match]]:
     """In a root that only calls a module, most lines hold its name. A new spelling must not hide the move."""
     name = posixpath.basename(new.directory)

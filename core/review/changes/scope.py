@@ -12,7 +12,7 @@ only in the sides that they pass:
 
 from collections.abc import Callable, Sequence
 from enum import Enum, auto
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from msgspec import Struct
 
@@ -80,10 +80,9 @@ class _HasExitCode(Protocol):
         """The result of one entry or root under one set of rules."""
 
 
-_Result = TypeVar("_Result", bound=_HasExitCode)
-
-
-def weigh_sides(scope: Scope, *, sides: Sequence[_Result], before: _Result, after: _Result) -> tuple[_Result, bool]:
+def weigh_sides[Result: _HasExitCode](
+    scope: Scope, *, sides: Sequence[Result], before: Result, after: Result
+) -> tuple[Result, bool]:
     """Return the result that counts in a merge or a push, and whether to warn that other rules reject the entry.
 
     `sides` has the result under each side's rules, including `before`. Of equal results, the first counts.

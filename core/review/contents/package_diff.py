@@ -4,8 +4,6 @@ Package content is untrusted. The diff is size-limited and reports what it omits
 characters.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from dataclasses import dataclass

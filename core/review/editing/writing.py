@@ -1,7 +1,5 @@
 """Review state around a write: outstanding concerns and unsaved decisions."""
 
-from __future__ import annotations
-
 from types import MappingProxyType
 from typing import Final
 

@@ -4,7 +4,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from enum import IntEnum, auto
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from lockwarden.core.review.contents.package_diff import FileChange, PackageDiff
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, PackageIdentity
@@ -12,7 +12,7 @@ from lockwarden.core.review.mirrors.differences import summarize_differences
 from lockwarden.core.review.mirrors.rejections import Rejection
 from lockwarden.core.values.errors import LockwardenError
 
-PackageDiffs: TypeAlias = Mapping[PackageIdentity, PackageDiff | LockwardenError]
+type PackageDiffs = Mapping[PackageIdentity, PackageDiff | LockwardenError]
 """A package has no entry until its files have been compared."""
 
 

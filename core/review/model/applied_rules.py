@@ -1,7 +1,5 @@
 """The policy and the approvals that apply to a lock file, and the files that they come from."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 from msgspec import Struct

@@ -4,8 +4,6 @@ With a base, the base's policy and approvals apply. Edits to them in the change 
 effect is displayed but never determines the result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from datetime import date, datetime
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The user's decisions, stored immutably with undo and redo."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from enum import StrEnum
 from types import MappingProxyType

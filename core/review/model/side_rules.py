@@ -1,7 +1,5 @@
 """The rules of each side of a merge or a push, and the warnings that replace errors there. See `changes/scope.py`."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Final
 

@@ -22,7 +22,7 @@ class ApprovedBuilds(Struct, frozen=True):
     unplaced: frozenset[Hash] = frozenset()
     """The locked `h1` hashes whose approvals name no platform."""
 
-    def __or__(self, other: "ApprovedBuilds") -> "ApprovedBuilds":
+    def __or__(self, other: ApprovedBuilds) -> ApprovedBuilds:
         return ApprovedBuilds(self.platforms | other.platforms, self.unplaced | other.unplaced)
 
 

@@ -84,7 +84,7 @@ def _parse_timestamp(text: str) -> datetime | None:
     try:
         timestamp = datetime.fromisoformat(text)
         return timestamp.astimezone(UTC) if timestamp.tzinfo is not None else None
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
 
 

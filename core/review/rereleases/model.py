@@ -1,7 +1,5 @@
 """Model of a republished release: the package that the lock file references, and its replacement."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from datetime import datetime
 from typing import Final

@@ -32,7 +32,7 @@ def read_object(data: bytes) -> dict[str, Any]:
         value = json.loads(text, object_pairs_hook=_reject_duplicate_keys, parse_constant=_reject_constant)
     except EvidenceError:
         raise
-    except RecursionError as error:  # pragma: no cover - from Python 3.14, the limit depends on the stack size
+    except RecursionError as error:  # pragma: no cover - the limit depends on the stack size
         raise EvidenceError("contains JSON that is nested too deeply") from error
     except ValueError as error:
         raise EvidenceError("is not valid JSON") from error

@@ -211,6 +211,6 @@ def _parse_time(text: str | None, zone: tzinfo | None) -> datetime | None:
             day, minute, second, utc = match.groups(default="")
             naive = datetime.strptime(f"{day}{minute or '0000'}{second or '00'}", "%Y%m%d%H%M%S")  # noqa: DTZ007 - below
             return naive.replace(tzinfo=UTC if utc else zone).astimezone(UTC)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         pass
     raise MalformedError(f"invalid timestamp “{text[:_MAX_DISPLAY_LENGTH]}”: expected YYYYMMDDHHMMSSZ")

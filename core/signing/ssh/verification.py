@@ -28,7 +28,7 @@ def is_good_ssh(signature: SshSignature, document: bytes) -> bool:
         signed = _sha256(signature.key.application) + fields + _sha256(signed)
     try:
         _verify(signature, signed)
-    except (InvalidSignature, ValueError):  # ValueError: invalid curve point or RSA exponent
+    except InvalidSignature, ValueError:  # ValueError: invalid curve point or RSA exponent
         return False
     return True
 
@@ -85,7 +85,7 @@ def _is_good_ed25519(point: bytes, raw: bytes, signed: bytes) -> bool:
 
     try:
         Ed25519PublicKey.from_public_bytes(point).verify(raw, signed)
-    except (InvalidSignature, ValueError):
+    except InvalidSignature, ValueError:
         return False
     return True
 

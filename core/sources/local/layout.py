@@ -111,7 +111,7 @@ def _is_non_directory(base: Path) -> bool:
     """Check for a file, or a symlink that does not resolve to a directory."""
     try:
         return base.is_symlink() if _classify(base) is _Kind.INACCESSIBLE else _classify(base) is _Kind.FILE
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
 
 

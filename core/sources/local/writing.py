@@ -187,7 +187,7 @@ def _read_index(path: Path, key: str) -> dict[str, Any]:
         data = _read_file(path)
         check_json_depth(data)
         document = json.loads(data)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {key: {}}
     if not isinstance(document, dict) or not isinstance(document.get(key), dict):
         return {key: {}}

@@ -1,7 +1,5 @@
 """Fetch a network mirror's version index and archive lists."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import httpx

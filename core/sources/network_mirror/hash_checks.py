@@ -4,8 +4,6 @@ Terraform accepts a package if any listed hash matches, and rejects a hash witho
 hash separately, so that a correct hash cannot hide a wrong one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """OpenTofu's OCI provider layout: an index with one manifest per platform, each with one zip layer."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 from collections.abc import Iterable, Iterator, Mapping

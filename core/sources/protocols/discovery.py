@@ -3,8 +3,6 @@
 Service URLs may be relative to the document's final URL. The URL rules are enforced when they are requested.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final
 

@@ -94,7 +94,7 @@ class ProtocolProber:
         async def try_probe() -> _ProbeResult | None:
             try:
                 return await probe()
-            except (SourceError, BodyError):
+            except SourceError, BodyError:
                 return None
 
         return await self._results.get(host, try_probe)

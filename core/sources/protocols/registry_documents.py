@@ -281,7 +281,7 @@ def _parse_hashes(texts: list[str]) -> tuple[tuple[Hash, ...], tuple[str, ...]]:
         try:
             check_limit(len(text), MAX_STRING_LENGTH, "characters in one hash")
             hashes[Hash.parse(text)] = None
-        except (InvalidHashError, BodyError):
+        except InvalidHashError, BodyError:
             malformed.append(text)
     return tuple(hashes), tuple(malformed)
 

@@ -6,7 +6,6 @@ SHA256SUMS file, but each platform's metadata may point to a file of its own.
 
 from collections.abc import Mapping
 from functools import cached_property
-from typing import TypeVar
 
 from msgspec import Struct
 
@@ -17,8 +16,6 @@ from lockwarden.core.sources.registry.sums_observations import select_authoritat
 from lockwarden.core.values import Platform
 from lockwarden.core.values.errors import NotThereError, SourceError
 from lockwarden.core.values.platforms import by_popularity
-
-_T = TypeVar("_T")
 
 
 class ChecksumCoverage(Struct, frozen=True, kw_only=True, dict=True):
@@ -114,6 +111,6 @@ class ChecksumCoverage(Struct, frozen=True, kw_only=True, dict=True):
         return any(len(checksums.platforms) > 1 for checksums in self.authoritative_sums)
 
 
-def sort_by_popularity(by_platform: Mapping[Platform, _T]) -> list[tuple[Platform, _T]]:
+def sort_by_popularity[T](by_platform: Mapping[Platform, T]) -> list[tuple[Platform, T]]:
     """Return the items in a fixed order, so that no result depends on which response came first."""
     return [(platform, by_platform[platform]) for platform in sorted(by_platform, key=by_popularity)]

@@ -47,7 +47,7 @@ def decode_json(text: str) -> Evaluated:
     try:
         check_json_depth(text)
         return _convert_json(json.loads(text, parse_int=_Number, parse_float=_Number))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
 
 
@@ -75,7 +75,7 @@ def decode_yaml(text: str) -> Evaluated:
     loader = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
     try:
         return _YamlReader(iter(loader(text).get_event, None)).read_document()
-    except (yaml.YAMLError, ValueError, RecursionError):
+    except yaml.YAMLError, ValueError, RecursionError:
         return None
 
 

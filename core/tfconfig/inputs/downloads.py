@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from enum import Enum, auto
 from fnmatch import fnmatchcase
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final
 
 from msgspec import Struct
 
@@ -19,7 +19,7 @@ from lockwarden.core.tfconfig.parsing.syntax import Body, UnreadableProblem
 from lockwarden.core.values import Client
 from lockwarden.core.values.source_redaction import redact_committed_source
 
-PackageFiles: TypeAlias = Mapping[str, bytes | None]
+type PackageFiles = Mapping[str, bytes | None]
 """A package's configuration files by relative path. None marks a file that could not be read."""
 
 _MOUNT: Final = Path("/<downloaded modules>")

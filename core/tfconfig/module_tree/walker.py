@@ -12,35 +12,33 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from functools import cache, partial
 from pathlib import Path
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from lockwarden.core.tfconfig.blocks.calls import ChildModule
 from lockwarden.core.tfconfig.inputs.downloads import find_package
 from lockwarden.core.tfconfig.module_tree.instances import ModuleInstance
 from lockwarden.core.tfconfig.module_tree.module_files import ModuleDirectory, ModuleReader
 
-_Tag = TypeVar("_Tag")
-
 
 @dataclass(frozen=True, slots=True)
-class Destination(Generic[_Tag]):
+class Destination[Tag]:
     """The directory that a call leads to."""
 
     directory: Path
     package: Path
     """The directory that it and its local modules must stay in."""
-    tag: _Tag
+    tag: Tag
     """The visitor's own data about the calls that led here."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Visit(Generic[_Tag]):
+class Visit[Tag]:
     """One instance of a module."""
 
     instance: ModuleInstance
     calls: tuple[ChildModule, ...]
     package: Path
-    tag: _Tag
+    tag: Tag
     prefix: str = ""
     """The start of its children's keys in `modules.json`. Empty for the root."""
     ancestors: tuple[Path, ...] = ()
@@ -59,20 +57,18 @@ class Refusal(Enum):
     CYCLE = auto()
 
 
-class ModuleVisitor(Protocol[_Tag]):
-    def locate(self, visit: Visit[_Tag], call: ChildModule, /) -> Destination[_Tag] | None:
+class ModuleVisitor[Tag](Protocol):
+    def locate(self, visit: Visit[Tag], call: ChildModule, /) -> Destination[Tag] | None:
         """Return where a call leads, or None if its module is not available."""
 
-    def refuse(
-        self, visit: Visit[_Tag], call: ChildModule, destination: Destination[_Tag], refusal: Refusal, /
-    ) -> None:
+    def refuse(self, visit: Visit[Tag], call: ChildModule, destination: Destination[Tag], refusal: Refusal, /) -> None:
         """Take note of a located module that cannot be entered."""
 
-    def finish(self, visit: Visit[_Tag], located: set[ChildModule], /) -> None:
+    def finish(self, visit: Visit[Tag], located: set[ChildModule], /) -> None:
         """Take note of a module, after its calls were located and before their modules are visited."""
 
 
-def walk_modules(root: Visit[_Tag], reader: ModuleReader, visitor: ModuleVisitor[_Tag]) -> str:
+def walk_modules[Tag](root: Visit[Tag], reader: ModuleReader, visitor: ModuleVisitor[Tag]) -> str:
     """Visit the modules depth first. Return the limit that stopped the walk, or an empty string."""
     limits = reader.limits
     directories: set[Path] = set()
@@ -119,13 +115,13 @@ def _open_directory(reader: ModuleReader, directory: Path, package: Path) -> Mod
     return reader.read_child(directory)
 
 
-def _enter(
-    visit: Visit[_Tag],
+def _enter[Tag](
+    visit: Visit[Tag],
     call: ChildModule,
-    destination: Destination[_Tag],
+    destination: Destination[Tag],
     reader: ModuleReader,
     open_directory: Callable[[Path, Path], ModuleDirectory | None],
-) -> Visit[_Tag] | Refusal:
+) -> Visit[Tag] | Refusal:
     directory = open_directory(destination.directory, destination.package)
     if directory is None:
         return Refusal.OUTSIDE_PACKAGE

@@ -86,7 +86,7 @@ def _compare(candidates: dict[Path, FileKind], baseline: Baseline, directory: Pa
             if git_path in committed:
                 before = repository.read_regular_file(commit, os.fsdecode(git_path))
             after = read_from_disk(path)
-        except (GitError, OwnFileError):
+        except GitError, OwnFileError:
             continue  # The check that needs the file reports why it cannot be read.
         if normalize_line_ends(before) != normalize_line_ends(after):
             shown = os.path.relpath(path, os.path.realpath(directory))

@@ -122,7 +122,7 @@ def _read_committed_serial(repository: Repository | None) -> int:
     try:
         data = repository.read_regular_file(repository.resolve_commit("HEAD"), APPROVALS_FILE)
         return 0 if data is None or len(data) > MAX_BYTES else read_approvals(data, path=APPROVALS_FILE).serial
-    except (ApprovalsError, UnknownRevisionError, GitError):
+    except ApprovalsError, UnknownRevisionError, GitError:
         return 0
 
 

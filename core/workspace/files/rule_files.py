@@ -4,8 +4,6 @@
 owners and submodules. The search and the loading are the same for both: see `policy_files.py` and `approvals_files.py`.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable, Mapping
 from functools import cached_property

@@ -49,7 +49,7 @@ class CallScanner:
         if directory not in self._calls:
             try:
                 self._calls[directory] = _scan_directory(directory)
-            except (FileNotFoundError, NotADirectoryError):
+            except FileNotFoundError, NotADirectoryError:
                 self._calls[directory] = []
             except OSError:
                 self._calls[directory] = None

@@ -4,6 +4,8 @@ A change can put the text of any file that it can name into a module's URL, whic
 reports. A file that Git tracks, or would track, is no secret from the author of a change. Every other file may be.
 """
 
+from __future__ import annotations
+
 import os
 from collections.abc import Mapping
 from pathlib import Path
@@ -40,7 +42,7 @@ class IgnoredFiles:
             return not self._is_shared(repository, real_path)
         except ToolError:
             return None
-        except (GitError, ValueError):
+        except GitError, ValueError:
             return True
 
     def _is_shared(self, repository: Path, path: Path) -> bool:
@@ -63,7 +65,7 @@ class IgnoredFiles:
             inner = outer
         return True
 
-    def _list_base_commits(self, index: "TrackedFiles") -> list[str]:
+    def _list_base_commits(self, index: TrackedFiles) -> list[str]:
         if not self._base:
             return []
         repository = index.repository
@@ -76,10 +78,10 @@ class IgnoredFiles:
         try:
             index = self._open(repository)
             return not index.has_entries_below(directory) and not index.has_entry(directory)
-        except (GitError, ToolError):
+        except GitError, ToolError:
             return False
 
-    def _open(self, repository: Path) -> "TrackedFiles":
+    def _open(self, repository: Path) -> TrackedFiles:
         from lockwarden.core.git.repository import open_repository  # Only needed inside a repository.
         from lockwarden.core.git.tracked_files import TrackedFiles
 

@@ -1,7 +1,5 @@
 """Selecting a base in the TUI stops it from trusting files that the change can modify."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Coroutine, Iterator
 from functools import partial

@@ -1,7 +1,5 @@
 """With `--base`, the policy and approvals come from the base revision, whatever the change moves or adds."""
 
-from __future__ import annotations
-
 import pytest
 from adversarial.changes import (
     APPROVALS,

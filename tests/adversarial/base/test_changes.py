@@ -1,7 +1,5 @@
 """Tests for suspicious lock file changes: removed hashes, new signers, downgrades and lookalike names."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -4,8 +4,6 @@ OpenTofu also reads a `registry.terraform.io/hashicorp` entry as one for its own
 does not. With `--base`, the header in the base revision selects the client.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for hashes that belong to another version or provider."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from adversarial.committed import BASE, Commit, message

@@ -1,7 +1,5 @@
 """Tests for base policies with nested repositories and with `--policy`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Git failures never cause the policy to be skipped silently."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

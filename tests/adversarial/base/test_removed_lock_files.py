@@ -1,7 +1,5 @@
 """Tests for changes that delete or hide lock files and provider entries."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import xml.etree.ElementTree as ET

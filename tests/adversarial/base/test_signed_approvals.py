@@ -1,7 +1,5 @@
 """Approvals added by a change apply only if they are signed by a key that the base policy trusts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for reviews with unreadable base lock files or invalid configuration."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

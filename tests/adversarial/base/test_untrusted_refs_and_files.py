@@ -1,7 +1,5 @@
 """With `--base`, adding configuration files, tags or branches never improves the result."""
 
-from __future__ import annotations
-
 from adversarial.attack import BASE_NAMES, CONTENTS, VARIABLES, Attack
 from adversarial.scene import BOTH
 from builders.thorough import THOROUGH

@@ -1,7 +1,5 @@
 """Tests for revoked, expired, weak and malformed signing keys."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from dataclasses import replace

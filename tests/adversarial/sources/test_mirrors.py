@@ -1,7 +1,5 @@
 """Tests for malicious network mirrors and ambiguous filesystem mirrors."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

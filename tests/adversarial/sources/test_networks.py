@@ -1,7 +1,5 @@
 """Tests for unsafe URLs, stalled or oversized responses, and credential leaks."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

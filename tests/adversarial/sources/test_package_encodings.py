@@ -1,7 +1,5 @@
 """Package downloads handle content and transfer encodings as Terraform does."""
 
-from __future__ import annotations
-
 import gzip
 from collections.abc import Callable, Mapping
 

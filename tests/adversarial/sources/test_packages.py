@@ -4,8 +4,6 @@ One release has a package of each kind, each under its own platform. All are val
 can reject them.
 """
 
-from __future__ import annotations
-
 import base64
 import gzip
 import hashlib

@@ -1,7 +1,5 @@
 """Tests for compromised registries and responses modified in transit."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from dataclasses import replace

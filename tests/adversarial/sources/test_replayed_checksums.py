@@ -1,7 +1,5 @@
 """Tests for a registry that lacks the signing key and replays signed checksums or adds unsigned hashes."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Callable

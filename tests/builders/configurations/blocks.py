@@ -1,7 +1,5 @@
 """The text of Terraform and Terragrunt blocks, and the addresses of the providers that they require."""
 
-from __future__ import annotations
-
 from lockwarden.core.values.addresses import ProviderAddress
 
 INCLUDE = 'include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n'

@@ -1,7 +1,5 @@
 """Write a configuration to disk, then read and summarize its provider requirements."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from lockwarden.core.system.configuration_files import read_requirements_from_disk

@@ -1,7 +1,5 @@
 """Tests for replaying audits from evidence bundles, including tampered bundles."""
 
-from __future__ import annotations
-
 import dataclasses
 import random
 from collections.abc import Callable
@@ -240,7 +238,7 @@ def _mutate_and_reseal(bundle: Any, rng: random.Random) -> bytes:
     while True:
         try:
             return tamper_bundle(bundle, lambda raw: _mutate(raw, rng))
-        except (ValueError, KeyError):  # includes msgspec errors; retry until the mutation can be encoded
+        except ValueError, KeyError:  # includes msgspec errors; retry until the mutation can be encoded
             continue
 
 

@@ -1,7 +1,5 @@
 """Fixtures for a home directory with executable credential helpers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests for finding and running Docker credential helpers."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Protocol

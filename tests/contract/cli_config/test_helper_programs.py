@@ -1,7 +1,5 @@
 """Tests for the input, limits and cleanup of credential helper processes."""
 
-from __future__ import annotations
-
 import os
 import select
 import signal

@@ -1,7 +1,5 @@
 """Tests for finding and running Terraform credentials helpers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Protocol

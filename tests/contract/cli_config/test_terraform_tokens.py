@@ -1,7 +1,5 @@
 """Compare token lookup with the tokens that the real Terraform sends."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

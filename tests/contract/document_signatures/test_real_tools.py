@@ -1,7 +1,5 @@
 """Signature interoperability tests with OpenSSH, minisign and signify."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from datetime import UTC, datetime

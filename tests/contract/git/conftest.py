@@ -1,7 +1,5 @@
 """Fixtures for an isolated home directory and a Git repository."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

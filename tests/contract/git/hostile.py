@@ -3,8 +3,6 @@
 Each program creates a marker file, so tests can detect which ones ran.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import pty

@@ -1,7 +1,5 @@
 """Real Git repositories with an isolated home directory."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Mapping

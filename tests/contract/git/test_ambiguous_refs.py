@@ -1,7 +1,5 @@
 """Tests for resolving revisions to full ref names and rejecting ambiguous ones."""
 
-from __future__ import annotations
-
 import hashlib
 from pathlib import Path
 

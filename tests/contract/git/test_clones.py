@@ -1,7 +1,5 @@
 """Tests for reading committed lock files from bare, non-bare and hostile clones."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Tests for reading earlier versions of lock files from recent commits."""
 
-from __future__ import annotations
-
 import pytest
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 

@@ -1,7 +1,5 @@
 """Tests for reading a file's exact bytes at a revision."""
 
-from __future__ import annotations
-
 import os
 import zlib
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Check that reading a hostile repository runs no programs, fetches nothing and writes nothing."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 from pathlib import Path

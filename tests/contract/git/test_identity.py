@@ -1,7 +1,5 @@
 """Tests for reading the user's Git identity."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from contract.git.repositories import Home, WorkTree

@@ -1,7 +1,5 @@
 """Tests for the time and output limits on Git subprocesses."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

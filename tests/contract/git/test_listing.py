@@ -1,7 +1,5 @@
 """Tests for listing the files in the index and in a commit."""
 
-from __future__ import annotations
-
 from contract.git.repositories import LOCK, Home, lock_text
 
 from lockwarden.core.git.listing import ListedFile, list_commit_files, list_tracked_files

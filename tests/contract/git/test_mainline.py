@@ -1,7 +1,5 @@
 """Tests for listing earlier versions of a lock file in the base's first-parent history."""
 
-from __future__ import annotations
-
 import pytest
 from contract.git.repositories import LOCK, WorkTree, lock_text
 

@@ -1,7 +1,5 @@
 """Tests for finding the sides of a merge, rebase or cherry-pick in progress."""
 
-from __future__ import annotations
-
 import os
 
 import pytest

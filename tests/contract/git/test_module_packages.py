@@ -1,7 +1,5 @@
 """Tests for fetching module packages from a real Git repository over the smart protocol."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Tests for the persistent `git cat-file` process."""
 
-from __future__ import annotations
-
 import gc
 import os
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """Tests for finding policy files at a revision and tracing paths through symlinks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for detecting committed and uncommitted lock file renames."""
 
-from __future__ import annotations
-
 import shutil
 
 import pytest

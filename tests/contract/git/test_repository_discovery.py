@@ -1,7 +1,5 @@
 """Tests for repository discovery with worktrees, submodules, symlinks and hooks."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Tests for resolving revisions and reporting invalid ones."""
 
-from __future__ import annotations
-
 import hashlib
 import shlex
 import zlib

@@ -1,7 +1,5 @@
 """Tests for resolving symlinks within a commit's tree."""
 
-from __future__ import annotations
-
 import os
 
 import pytest

@@ -1,7 +1,5 @@
 """Fixtures for the HTTP client tests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests for stalled DNS lookups and hosts with several addresses."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

@@ -1,7 +1,5 @@
 """Check that credentials echoed by a server never appear in output."""
 
-from __future__ import annotations
-
 from urllib.parse import quote
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for the HTTP client's statuses, retries, bodies and timeouts against a real HTTPS server."""
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 import hashlib

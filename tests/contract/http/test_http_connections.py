@@ -1,7 +1,5 @@
 """Tests for the proxy and CA environment variables against real servers."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

@@ -1,7 +1,5 @@
 """Tests for downloading packages from a faulty server into the package store."""
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 import hashlib

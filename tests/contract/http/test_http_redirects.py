@@ -1,7 +1,5 @@
 """Tests for redirects and credential forwarding in the HTTP client."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Tests for resuming interrupted downloads without mixing bytes from different packages."""
 
-from __future__ import annotations
-
 import hashlib
 import time
 from dataclasses import replace

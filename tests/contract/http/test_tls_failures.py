@@ -1,7 +1,5 @@
 """Check that each TLS failure reports its reason, any certificate issuer, and a hint."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import socket

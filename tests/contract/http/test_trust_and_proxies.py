@@ -1,7 +1,5 @@
 """Tests for CA trust and client certificates, with and without a proxy."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import ssl

@@ -1,14 +1,12 @@
 """Helpers for querying OCI mirrors and scripting registry responses."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 from urllib.request import getproxies
 
 from builders.mirrors import LINUX, PLAIN, VERSION
@@ -37,7 +35,6 @@ HOST = "registry.example.test"
 """The test proxy routes this host to the test HTTPS server."""
 OTHER_HOST = "elsewhere.example.test"
 ORIGIN = "the tests' configuration"
-_T = TypeVar("_T")
 
 
 @dataclass
@@ -68,18 +65,18 @@ class OciHarness:
     ca_file: str = ""
     clock: list[float] = field(default_factory=lambda: [0.0])
 
-    def run(
+    def run[T](
         self,
-        work: Callable[[OciClient], Awaitable[_T]],
+        work: Callable[[OciClient], Awaitable[T]],
         *,
         credentials: FakeCredentials | None = None,
         rules: RegistryRules | None = None,
         http: Mapping[str, Any] | None = None,
-    ) -> _T:
+    ) -> T:
         async def skip_sleep(seconds: float) -> None:
             await asyncio.sleep(0)
 
-        async def main() -> _T:
+        async def main() -> T:
             settings = HttpSettings(
                 proxies=getproxies(), ca_file=self.ca_file, **{"metadata_timeout": 60.0, **(http or {})}
             )

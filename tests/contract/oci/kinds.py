@@ -1,7 +1,5 @@
 """Builders for valid OpenTofu provider artifacts and for OCI artifacts that resemble them."""
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Helpers for auditing a valid provider in a scripted registry."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from builders.mirrors import LINUX, h1, zh

@@ -1,7 +1,5 @@
 """Create cosign signatures in both layouts and serve the referrers API."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

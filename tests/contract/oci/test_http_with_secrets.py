@@ -1,7 +1,5 @@
 """Tests for the HTTP features that OCI needs: HEAD requests and host-bound Authorization headers."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Mapping

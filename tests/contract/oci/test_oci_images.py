@@ -1,7 +1,5 @@
 """Tests for providers packaged as container images: labels, layers and the resulting h1."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import hashlib

@@ -1,7 +1,5 @@
 """Tests for unusual media types, entries and platforms in OCI indexes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Any

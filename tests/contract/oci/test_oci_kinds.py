@@ -1,7 +1,5 @@
 """Compare the result for each kind of OCI artifact with the recorded OpenTofu runs, using a real registry."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

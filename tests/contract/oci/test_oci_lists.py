@@ -1,7 +1,5 @@
 """Tests for listing tags and repositories: pagination, limits and error responses."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from urllib.parse import parse_qs

@@ -1,7 +1,5 @@
 """Tests for manifest validation: HEAD responses, headers, digests, sizes and media types."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 

@@ -1,7 +1,5 @@
 """Tests for invalid layers, digests and sizes, and for unavailable blobs."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests against a real OCI registry with anonymous, basic and token authentication."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests for OCI credentials and token reuse in the audit runner."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Sequence

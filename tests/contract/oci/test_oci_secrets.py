@@ -3,8 +3,6 @@
 One server handles all test hosts and records their requests.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Callable, Mapping

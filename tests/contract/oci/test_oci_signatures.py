@@ -1,7 +1,5 @@
 """Tests for discovering an index's signatures. A failed lookup must never be reported as unsigned."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

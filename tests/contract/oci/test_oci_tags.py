@@ -1,7 +1,5 @@
 """Tests for tags that move, disappear or redirect during an audit."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

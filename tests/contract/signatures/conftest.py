@@ -1,7 +1,5 @@
 """Fixtures for GPG-generated keys and the signature verifier."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Build OpenPGP packets that GnuPG refuses to create (RFC 4880 and the 2014 EdDSA draft)."""
 
-from __future__ import annotations
-
 import hashlib
 from dataclasses import dataclass, field
 from datetime import UTC, datetime

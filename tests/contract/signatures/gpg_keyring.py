@@ -1,7 +1,5 @@
 """Helpers that create keys and signatures with the real gpg, edit their packets and detect leftovers."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -4,8 +4,6 @@ The expected states come from running Terraform 1.11.4 and OpenTofu 1.12.6 on th
 rejection is expected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

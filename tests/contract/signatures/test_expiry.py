@@ -1,7 +1,5 @@
 """Tests for expired and future-dated keys and signatures."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 

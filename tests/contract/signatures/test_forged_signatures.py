@@ -1,7 +1,5 @@
 """Tests for weak, legacy and malformed keys and signatures that GnuPG does not create."""
 
-from __future__ import annotations
-
 import pytest
 from builders.verifying import verify_now
 from contract.signatures.forge import Forge, packet, subpacket

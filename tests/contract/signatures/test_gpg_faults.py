@@ -1,7 +1,5 @@
 """Signature verification when gpg hangs, misbehaves, is too old or is missing."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

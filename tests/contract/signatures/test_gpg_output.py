@@ -1,7 +1,5 @@
 """Parsing of gpg status lines and key listings, including output that the installed gpg never produces."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

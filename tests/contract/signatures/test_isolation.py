@@ -1,7 +1,5 @@
 """gpg cleanup, isolation from the user's configuration, and caching of key imports."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Metadata reported for signing keys, including malicious ones."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`SignatureVerifier.prepare` imports the first key ahead of time and defers errors to verification."""
 
-from __future__ import annotations
-
 import asyncio
 from contextvars import copy_context
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Key blocks served by registries: multiple blocks, multiple keys per block, and malformed or private keys."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Keys, subkeys and user IDs that were revoked."""
 
-from __future__ import annotations
-
 import pytest
 from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
 

@@ -1,7 +1,5 @@
 """Verification results for different kinds of signature, created with the real gpg."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

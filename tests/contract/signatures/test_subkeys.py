@@ -1,7 +1,5 @@
 """Signatures by subkeys and by keys without the signing capability."""
 
-from __future__ import annotations
-
 import pytest
 from builders.verifying import verify_now
 from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator

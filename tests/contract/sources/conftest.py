@@ -1,7 +1,5 @@
 """Fixtures for provider source tests."""
 
-from __future__ import annotations
-
 import pytest
 from builders.mirrors import Mirrors
 from servers.authority import Authority

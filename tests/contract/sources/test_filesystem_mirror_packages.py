@@ -1,7 +1,5 @@
 """Filesystem mirror packages that cannot be installed or hashed."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import os

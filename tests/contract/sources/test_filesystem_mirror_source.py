@@ -1,7 +1,5 @@
 """Directory sources: packed and unpacked filesystem mirrors, plugin caches and installed providers."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import json

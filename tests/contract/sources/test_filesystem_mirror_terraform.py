@@ -1,7 +1,5 @@
 """Lockwarden and the real Terraform select the same package from each filesystem mirror layout."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Network mirror requests, credentials and error handling."""
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import json

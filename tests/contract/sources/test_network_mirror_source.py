@@ -1,7 +1,5 @@
 """Evaluation of network mirror hashes and packages, compared with Terraform and OpenTofu recordings."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 

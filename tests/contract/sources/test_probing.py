@@ -1,7 +1,5 @@
 """Detection of a registry configured as a mirror, or the reverse, with one unauthenticated probe per host."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping

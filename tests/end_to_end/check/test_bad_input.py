@@ -1,7 +1,5 @@
 """Invalid input produces an error and a hint on stderr, exits with code 2 and writes nothing."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Verdicts of `lockwarden check` on Terraform-generated lock files, before and after tampering."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 from collections.abc import Mapping

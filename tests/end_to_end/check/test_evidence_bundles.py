@@ -1,7 +1,5 @@
 """`lockwarden bundle` and `check --evidence`: redaction, signer trust and invalid bundles."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Mapping

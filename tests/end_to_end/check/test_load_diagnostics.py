@@ -1,7 +1,5 @@
 """Diagnostics for lock files that cannot be parsed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from servers.installed import Lockwarden

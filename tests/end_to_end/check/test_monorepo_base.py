@@ -1,7 +1,5 @@
 """`check --base` on many lock files: reported changes and the number of Git processes."""
 
-from __future__ import annotations
-
 import hashlib
 import shutil
 from pathlib import Path

@@ -4,8 +4,6 @@ Since 1.10, OpenTofu derives a `registry.opentofu.org/hashicorp/X` entry from `r
 the same version and no hashes. `tofu providers lock` writes that entry next to the old one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`lockwarden check --base` on the lock file changes of a pull request."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

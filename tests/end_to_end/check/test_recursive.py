@@ -1,7 +1,5 @@
 """Recursive `check` and `lock`: lock file discovery, shared requests and drift."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from pathlib import Path

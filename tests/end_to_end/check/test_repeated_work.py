@@ -436,7 +436,7 @@ def test_affected_only_reports_an_unreadable_directory_among_untracked_files(
 
 
 def test_api_does_not_format_its_result(two_roots: Team, monkeypatch) -> None:
-    """`asyncio.run` does that in early releases of Python 3.11 and 3.12, if Ctrl+C has its default handler."""
+    """The `repr` of 200 roots takes ten seconds. `asyncio.run` holds the result while it restores Ctrl+C's handler."""
     for name, value in two_roots.project.lockwarden.environment.items():
         monkeypatch.setenv(name, value)
     monkeypatch.chdir(two_roots.project.directory)

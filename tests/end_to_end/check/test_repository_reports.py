@@ -1,7 +1,5 @@
 """Reports for many roots stay short, and the commands that they suggest work when they are pasted."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import shutil

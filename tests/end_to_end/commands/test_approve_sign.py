@@ -1,7 +1,5 @@
 """`lockwarden approve-sign` with the real ssh-keygen, ssh-agent and Git."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Package caching across runs, and the `lockwarden cache` command."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`lockwarden init` proposes a policy for a Terraform-generated lock file."""
 
-from __future__ import annotations
-
 import subprocess
 from datetime import UTC, datetime
 from pathlib import Path

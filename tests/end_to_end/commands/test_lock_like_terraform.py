@@ -1,7 +1,5 @@
 """`lockwarden lock` writes the same lock file as Terraform, and Terraform accepts it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The `hash`, `keys` and `demo` commands, non-interactive review, help and shell completion."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """`lockwarden resolve` on real Git merge conflicts, against a local registry."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import os

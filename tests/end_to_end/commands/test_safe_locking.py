@@ -1,7 +1,5 @@
 """`lock` refuses swapped mirror packages, and adds platforms without false alarms."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

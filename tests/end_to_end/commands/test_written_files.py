@@ -1,7 +1,5 @@
 """Commands do not write through links that an untrusted pull request added."""
 
-from __future__ import annotations
-
 import json
 import os
 import stat

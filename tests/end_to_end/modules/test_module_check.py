@@ -1,7 +1,5 @@
 """`check --modules` compares current sources and installed modules with the module lock."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from xml.etree import ElementTree as ET

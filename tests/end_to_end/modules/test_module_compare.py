@@ -1,7 +1,5 @@
 """`modules --compare` checks installed copies against upstream. `--diff` shows changes since locking."""
 
-from __future__ import annotations
-
 import bz2
 import gzip
 import json

@@ -1,7 +1,5 @@
 """Tests for writing the module lock and checking installed and upstream modules against it."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

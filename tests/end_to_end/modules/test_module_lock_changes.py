@@ -1,7 +1,5 @@
 """Tests that module lock edits in a pull request are reported and are not trusted by default."""
 
-from __future__ import annotations
-
 import hashlib
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests for `lockwarden get` with an OCI registry over HTTPS, including cleanup after failures."""
 
-from __future__ import annotations
-
 import io
 import os
 import stat

@@ -1,7 +1,5 @@
 """Tests for the diff that `lockwarden modules --pin` previews and the lines that it rewrites."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 

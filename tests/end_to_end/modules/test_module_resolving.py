@@ -1,7 +1,5 @@
 """Tests for `lockwarden modules --resolve` against registries and a real Git repository."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Mapping

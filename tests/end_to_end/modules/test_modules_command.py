@@ -1,7 +1,5 @@
 """Tests for how `lockwarden modules` lists and classifies module calls and handles unreadable input."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

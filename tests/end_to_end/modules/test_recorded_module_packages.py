@@ -1,7 +1,5 @@
 """Compare `lockwarden get` against a real OCI registry with 34 recorded runs of `tofu get`."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests for how the CLI configuration selects sources and where credentials are sent."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from pathlib import Path

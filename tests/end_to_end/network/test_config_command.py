@@ -1,7 +1,5 @@
 """Tests for `lockwarden config`: setting origins, installation methods, OCI catalogs and redaction."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from pathlib import Path

@@ -5,8 +5,6 @@ URL, never queries a mirror whose hostname is invalid in a provider address, and
 trailing bytes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path

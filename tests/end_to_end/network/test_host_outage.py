@@ -1,7 +1,5 @@
 """Tests that an unavailable host is reported once per report, across all providers and lock files."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests for client certificates, protocol probing and rate limits."""
 
-from __future__ import annotations
-
 import ssl
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests for the user settings file: default sources and platforms, errors, trust and themes."""
 
-from __future__ import annotations
-
 import hashlib
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests for which hosts receive credentials during OCI registry authentication."""
 
-from __future__ import annotations
-
 import json
 import socket
 from collections.abc import Iterator

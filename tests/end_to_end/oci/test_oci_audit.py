@@ -1,7 +1,5 @@
 """Tests for audits through a real OCI registry, over plain HTTP and over HTTPS."""
 
-from __future__ import annotations
-
 import json
 import socket
 from collections.abc import Mapping

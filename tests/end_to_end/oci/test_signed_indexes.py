@@ -1,7 +1,5 @@
 """Tests for signed OCI indexes. All signers are reported, but only those in the policy are trusted."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

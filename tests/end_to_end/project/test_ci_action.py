@@ -1,7 +1,5 @@
 """Tests for the GitHub action, the pre-commit hooks and their pinned dependencies."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Documented commands run as written and print the documented output."""
 
-from __future__ import annotations
-
 import difflib
 import re
 import shlex

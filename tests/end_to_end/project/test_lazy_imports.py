@@ -1,7 +1,5 @@
 """Tests that commands import only what they need, to keep startup fast. Each test uses a fresh interpreter."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Callable

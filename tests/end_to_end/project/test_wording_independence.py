@@ -1,7 +1,5 @@
 """Message text, ours or a server's, does not affect codes, exit codes, result counts or SARIF fingerprints."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import subprocess

@@ -1,7 +1,5 @@
 """Tests for `lockwarden registry backfill`, including how each server or package failure is classified."""
 
-from __future__ import annotations
-
 import hashlib
 import itertools
 import json

@@ -1,7 +1,5 @@
 """Tests that a killed backfill or worker resumes to the same journal and files as an uninterrupted run."""
 
-from __future__ import annotations
-
 import random
 import signal
 import subprocess

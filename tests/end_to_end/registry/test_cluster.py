@@ -1,7 +1,5 @@
 """Tests that cluster runs match local runs and keep their progress when the scheduler is lost."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path

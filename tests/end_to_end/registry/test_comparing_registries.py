@@ -1,7 +1,5 @@
 """Tests for `lockwarden compare-registries` with rebuilt packages, missing platforms and missing providers."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path

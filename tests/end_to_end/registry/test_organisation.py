@@ -1,7 +1,5 @@
 """Tests for `lockwarden organisation` with real Git repositories and a registry over HTTPS."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests for `lockwarden registry audit`: report formats, sampling and remote metadata."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import json

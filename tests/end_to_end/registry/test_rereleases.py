@@ -1,7 +1,5 @@
 """Tests for `check` and `package-diff` on a release that was republished under the same version."""
 
-from __future__ import annotations
-
 import dataclasses
 from dataclasses import dataclass
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Tests for colours, wrapping and the ASCII fallback in terminals, CI logs and pipes."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests for reviewing several lock files at once in a real terminal."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests for progress output and interruption in a real terminal."""
 
-from __future__ import annotations
-
 import signal
 import threading
 from pathlib import Path

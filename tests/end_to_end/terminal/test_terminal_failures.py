@@ -1,7 +1,5 @@
 """Tests that the TUI handles invalid terminal input, crashes and hangups without a traceback or exit code 0."""
 
-from __future__ import annotations
-
 import os
 import pty
 import select

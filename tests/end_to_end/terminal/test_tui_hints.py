@@ -1,7 +1,5 @@
 """Hints from a real audit reach the TUI with their action."""
 
-from __future__ import annotations
-
 import os
 from datetime import UTC, datetime
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Several lock files: one shared audit, and the lists by release and by root."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

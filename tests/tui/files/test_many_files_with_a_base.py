@@ -1,7 +1,5 @@
 """Sorting, marking and filtering changed lock files against a base revision."""
 
-from __future__ import annotations
-
 from fakes.audit_runner import Disk
 from fakes.conflicts import CONFLICT, ConflictsInMemory
 from fakes.driver import Driver, drive

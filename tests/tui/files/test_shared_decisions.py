@@ -1,7 +1,5 @@
 """Decisions that apply across lock files, and writing or discarding them."""
 
-from __future__ import annotations
-
 import threading
 
 from fakes.driver import Driver, drive

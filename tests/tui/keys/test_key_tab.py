@@ -1,7 +1,5 @@
 """The Key tab: signers, warnings, copying, exporting and missing keys."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from fakes.audit_runner import PreparedAudit

@@ -1,7 +1,5 @@
 """Key expiry, revocation and subkeys in the TUI, using real signatures and a fixed clock."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import tempfile

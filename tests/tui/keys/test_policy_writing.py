@@ -1,7 +1,5 @@
 """Adding policy rules from the TUI: select providers, review the diff and write."""
 
-from __future__ import annotations
-
 from fakes.driver import Driver, drive
 from fakes.pull_request import BUILDS, GAUGE, KILN, NAMESAKE, POLICY, SIGNAL, TOOLS, build_change_store, change_app
 

@@ -1,7 +1,5 @@
 """The modules screen: listing, querying, unavailable actions and error states."""
 
-from __future__ import annotations
-
 import re
 from datetime import timedelta
 from pathlib import Path

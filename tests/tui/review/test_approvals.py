@@ -1,7 +1,5 @@
 """Recording approvals in the TUI, and their effect on the review."""
 
-from __future__ import annotations
-
 import threading
 from unittest.mock import patch
 

@@ -1,7 +1,5 @@
 """Mouse interaction."""
 
-from __future__ import annotations
-
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, every_verdict
 from fakes.many_files import STAGE, files_app, repository

@@ -1,7 +1,5 @@
 """Decisions apply only to visible, focused hashes and are reported in the status line."""
 
-from __future__ import annotations
-
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, NULL, PLANTED, TIME, every_verdict
 

@@ -1,7 +1,5 @@
 """Prompts before discarding decisions, source changes or a running audit."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 import pytest

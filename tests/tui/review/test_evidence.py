@@ -1,7 +1,5 @@
 """Reviewing evidence bundles and cached packages offline."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 

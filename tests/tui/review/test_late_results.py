@@ -1,7 +1,5 @@
 """Decisions apply only to what the user saw, even if results arrive just before a key press."""
 
-from __future__ import annotations
-
 from fakes.audit_runner import Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, NULL, PLANTED, RELAY, every_verdict

@@ -1,7 +1,5 @@
 """The Platforms tab, which predicts whether `init` succeeds for each platform and source."""
 
-from __future__ import annotations
-
 from fakes.audit_runner import PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import HEADER, block

@@ -1,7 +1,5 @@
 """Writing decisions to the lock file after the user confirms the diff."""
 
-from __future__ import annotations
-
 from builders.reading import parse
 from fakes.audit_runner import Disk
 from fakes.driver import Driver, app_of, drive

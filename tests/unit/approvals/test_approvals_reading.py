@@ -1,7 +1,5 @@
 """Parsing, matching and validating approval records."""
 
-from __future__ import annotations
-
 from datetime import UTC, date, datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """Appending approval records and saving the approvals file."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from datetime import date, datetime, timedelta, timezone

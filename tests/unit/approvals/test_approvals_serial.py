@@ -1,7 +1,5 @@
 """Setting the approvals file's serial number without changing its other content."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

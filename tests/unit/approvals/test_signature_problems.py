@@ -1,7 +1,5 @@
 """Problem codes and severities for signatures on the approvals file."""
 
-from __future__ import annotations
-
 from builders.tables import table
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Verifying the signature on an approvals file, and determining which records it applies to."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Ambiguous archives, corrupt archives and files that are not zip archives."""
 
-from __future__ import annotations
-
 import struct
 from pathlib import Path
 

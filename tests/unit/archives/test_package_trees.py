@@ -1,7 +1,5 @@
 """Listing the members of provider packages for comparison."""
 
-from __future__ import annotations
-
 import struct
 import zipfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Backfill I/O: concurrent edits, journals, budgets and worker responses."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import subprocess

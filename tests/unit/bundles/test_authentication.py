@@ -1,7 +1,5 @@
 """Authenticating evidence bundles by signature, namespace, allowed signers and age."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 import pytest

@@ -1,7 +1,5 @@
 """Evidence bundles have one canonical encoding. Anything else is rejected with a one-line error."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import tarfile

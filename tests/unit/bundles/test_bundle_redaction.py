@@ -1,7 +1,5 @@
 """Redacting secrets and local paths from URLs, responses and errors."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

@@ -1,7 +1,5 @@
 """Caching python-hcl2's parser tables, authenticated with the user's key."""
 
-from __future__ import annotations
-
 import marshal
 from collections.abc import Callable
 from pathlib import Path

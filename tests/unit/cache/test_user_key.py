@@ -1,7 +1,5 @@
 """The private per-user key that authenticates cache entries."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Command registration."""
 
-from __future__ import annotations
-
 from lockwarden.cli.main import lockwarden
 
 

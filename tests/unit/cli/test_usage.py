@@ -1,7 +1,5 @@
 """Help, examples, suggestions and `explain`."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Fixtures for in-memory CLI configurations."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 import pytest

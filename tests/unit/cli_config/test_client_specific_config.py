@@ -1,7 +1,5 @@
 """Settings whose meaning depends on whether Terraform or OpenTofu reads the file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

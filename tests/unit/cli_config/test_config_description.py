@@ -1,7 +1,5 @@
 """Describing a CLI configuration, with the origin of each value and without secrets."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Loading the CLI configuration from disk."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Default configuration paths on each operating system."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import PurePath
 

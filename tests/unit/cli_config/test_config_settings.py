@@ -1,7 +1,5 @@
 """Values, source locations and precedence of CLI configuration settings."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 

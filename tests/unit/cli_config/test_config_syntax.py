@@ -1,7 +1,5 @@
 """Parsing CLI configuration files in HCL 1 and JSON syntax."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Container credential files are read lazily, and only if the configuration allows it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from pathlib import Path, PurePath, PurePosixPath
 

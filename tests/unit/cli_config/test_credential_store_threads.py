@@ -1,7 +1,5 @@
 """Thread-safe initialisation of the OCI credential store."""
 
-from __future__ import annotations
-
 import contextlib
 from pathlib import Path
 from threading import Barrier, BrokenBarrierError, Thread

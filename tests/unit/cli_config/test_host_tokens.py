@@ -1,7 +1,5 @@
 """Host token lookup in environment variables, credentials blocks and the credentials helper."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 import pytest

@@ -1,7 +1,5 @@
 """Selecting the configured or implied installation methods for a provider."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path, PurePosixPath
 

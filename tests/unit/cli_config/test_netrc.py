@@ -1,7 +1,5 @@
 """Netrc entries match download URLs as they do in Terraform."""
 
-from __future__ import annotations
-
 import base64
 
 import pytest

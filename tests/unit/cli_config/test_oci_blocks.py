@@ -1,7 +1,5 @@
 """`oci_credentials` and `oci_default_credentials` blocks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """OCI credential precedence and parsing of Docker-style configuration files."""
 
-from __future__ import annotations
-
 import base64
 import json
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Parsing and validation of `provider_installation` blocks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Provider address patterns in `include` and `exclude`."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

@@ -1,7 +1,5 @@
 """OCI mirror repository templates and repository prefixes."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

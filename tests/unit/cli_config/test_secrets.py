@@ -1,7 +1,5 @@
 """`Secret` never exposes its value implicitly."""
 
-from __future__ import annotations
-
 import copy
 import json
 import pickle

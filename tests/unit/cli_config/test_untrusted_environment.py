@@ -1,7 +1,5 @@
 """Environment variables and mirrors must not point into the untrusted working tree."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

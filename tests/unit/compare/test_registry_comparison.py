@@ -1,7 +1,5 @@
 """Comparing a release's packages, signers and locked hashes across two registries."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import (
     ADDRESS,

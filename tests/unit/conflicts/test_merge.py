@@ -1,7 +1,5 @@
 """Merging the sides of a conflicted lock file."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import ADDRESS, DARWIN, LINUX, VERSION, audit, h1, make_source_result, origin_with, zh
 from builders.conflicts import (

@@ -1,7 +1,5 @@
 """Text and JSON reports of conflict resolution."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import DARWIN, LINUX, audit, h1, origin_with, zh
 from builders.conflicts import PATH, conflict_markers, make_resolved_file

@@ -1,7 +1,5 @@
 """`init` reuses a cached or installed provider only if its h1 is locked."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import DARWIN, LINUX, h1, make_source_result, package, zh
 from builders.coverage import ACCEPTED, ANYTHING, CACHE, INSTALLED, REFUSED, cell, folder, unhashed

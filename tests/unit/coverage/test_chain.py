@@ -3,8 +3,6 @@
 `init` queries every method for versions, then installs from the first one that has the package.
 """
 
-from __future__ import annotations
-
 from builders.audits import (
     DARWIN,
     FOLDER,

@@ -1,7 +1,5 @@
 """The hash schemes that Terraform and OpenTofu check for each package format."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import h1, zh
 from builders.coverage import MALFORMED_H1, MALFORMED_ZH, UNKNOWN_SCHEME

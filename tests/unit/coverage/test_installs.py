@@ -1,7 +1,5 @@
 """Predicting `init` and later commands for packages that were downloaded."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """Ordering and summary of the platform coverage matrix."""
 
-from __future__ import annotations
-
 from builders.audits import (
     DARWIN,
     FOLDER,

@@ -1,7 +1,5 @@
 """`-lockfile=readonly` fails for entries that OpenTofu migrates to its own registry."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import LINUX
 from builders.reviews import entry

@@ -1,7 +1,5 @@
 """Coverage of unchecked packages, whose outcome can be predicted but not confirmed."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import (
     DARWIN,

@@ -1,7 +1,5 @@
 """Failures and verdict reasons are identified by fields instead of text."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import LINUX, ORIGIN, audit, h1, make_source_result, origin_with, package, zh
 

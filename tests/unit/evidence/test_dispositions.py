@@ -1,7 +1,5 @@
 """Merging observations into dispositions, and the authentication summary that `init` prints."""
 
-from __future__ import annotations
-
 from builders.audits import DARWIN, FINGERPRINT, LINUX, computed, listed, reported, signed, trusted
 from builders.tables import table
 

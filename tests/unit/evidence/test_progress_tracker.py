@@ -1,7 +1,5 @@
 """Progress tracking with a simulated clock."""
 
-from __future__ import annotations
-
 from builders.tables import table
 
 from lockwarden.core.evidence.events import (

@@ -1,7 +1,5 @@
 """Predicting the hashes that each client records. Expected values were observed with the real clients."""
 
-from __future__ import annotations
-
 from builders.audits import (
     ADDRESS,
     DARWIN,

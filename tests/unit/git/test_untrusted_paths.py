@@ -1,7 +1,5 @@
 """A path is untrusted if resolving it passes through the working tree under review."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Per-host concurrency limits, request rates and pauses."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any

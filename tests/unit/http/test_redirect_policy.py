@@ -1,7 +1,5 @@
 """Rules for following redirects and forwarding credentials."""
 
-from __future__ import annotations
-
 import httpx
 import pytest
 

@@ -1,7 +1,5 @@
 """Extracting and redacting the message in an HTTP error response."""
 
-from __future__ import annotations
-
 from builders.tables import table
 
 from lockwarden.core.http.server_messages import (

@@ -1,7 +1,5 @@
 """Parsing valid and malformed Git conflict markers."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

@@ -1,7 +1,5 @@
 """Parsing conflicted lock files and rendering their resolution."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import ADDRESS, h1, zh
 from builders.reading import SECOND_READER

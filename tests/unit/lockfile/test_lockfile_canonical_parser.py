@@ -1,7 +1,5 @@
 """The fast cross-check parser for canonical lock files agrees with python-hcl2."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 

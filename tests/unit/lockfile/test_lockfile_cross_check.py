@@ -1,7 +1,5 @@
 """Cross-checking the lock file parser against python-hcl2."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Adding and removing hashes preserves the rest of the lock file byte for byte."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from sys import getrecursionlimit
 

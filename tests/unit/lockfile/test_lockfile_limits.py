@@ -1,7 +1,5 @@
 """Parser limits on size, nesting depth and error count."""
 
-from __future__ import annotations
-
 import pytest
 from builders.lock_texts import WIDGET, problems, read
 from builders.memory import MIB, assert_peak_memory

@@ -1,7 +1,5 @@
 """Names that some file systems treat as `.terraform.lock.hcl`."""
 
-from __future__ import annotations
-
 import pytest
 
 from lockwarden.core.lockfile.names import is_lock_file_name

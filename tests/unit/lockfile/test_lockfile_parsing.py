@@ -1,7 +1,5 @@
 """Lock file parsing and its diagnostics."""
 
-from __future__ import annotations
-
 import pytest
 from builders.lock_texts import WIDGET, problem, problems, read
 from builders.reading import parse

@@ -1,7 +1,5 @@
 """Rendering lock files in the format that Terraform and OpenTofu write."""
 
-from __future__ import annotations
-
 from builders.tables import table
 
 from lockwarden.core.lockfile.literals import quote_literal

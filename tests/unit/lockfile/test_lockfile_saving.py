@@ -1,7 +1,5 @@
 """Saving a lock file is atomic and detects concurrent changes."""
 
-from __future__ import annotations
-
 import os
 import resource
 import stat

@@ -1,7 +1,5 @@
 """Finding lock files in a directory tree."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """`SecondReader` builds its parser once, and only for noncanonical files."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import hcl2.parser

@@ -1,7 +1,5 @@
 """Reading the checked-out commit of an installed module."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

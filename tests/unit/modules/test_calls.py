@@ -1,7 +1,5 @@
 """Extracting module calls from configuration, override and test files."""
 
-from __future__ import annotations
-
 from builders.module_calls import extract_module_calls
 
 from lockwarden.core.modules.model.calls import ModuleCall

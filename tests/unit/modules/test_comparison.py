@@ -1,7 +1,5 @@
 """Comparing an installed module with its upstream package."""
 
-from __future__ import annotations
-
 from builders.tables import table
 
 from lockwarden.core.modules.model.comparison import CopyState, compare_installed_copy, compute_tree_h1, skip_comparison

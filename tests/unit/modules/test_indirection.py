@@ -1,7 +1,5 @@
 """Parsing module registry responses and `terraform-get` meta tags."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

@@ -1,7 +1,5 @@
 """Diffing the module lock against the base revision."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from builders.tables import table

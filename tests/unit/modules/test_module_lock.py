@@ -1,7 +1,5 @@
 """Reading and updating the module lock, and comparing installed modules with it."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

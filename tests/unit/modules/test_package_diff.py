@@ -1,7 +1,5 @@
 """File-by-file diffs of module packages."""
 
-from __future__ import annotations
-
 from lockwarden.core.review.contents.package_diff import (
     MAX_FILES,
     MAX_TEXT_BYTES,

@@ -1,7 +1,5 @@
 """Revisions that are pinned in the module source."""
 
-from __future__ import annotations
-
 from builders.tables import table
 
 from lockwarden.core.modules.model.calls import ModuleCall

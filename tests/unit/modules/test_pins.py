@@ -1,7 +1,5 @@
 """Rewriting module sources in a configuration file to pin them."""
 
-from __future__ import annotations
-
 import pytest
 from builders.module_calls import extract_module_calls
 from builders.tables import table

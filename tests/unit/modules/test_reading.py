@@ -1,7 +1,5 @@
 """Listing a configuration's module calls from disk."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Module version constraints follow hashicorp/go-version. Some cases come from its test suite."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

@@ -1,7 +1,5 @@
 """Resolving Git refs and archive URLs, and building pinned sources."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

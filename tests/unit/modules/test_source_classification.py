@@ -1,7 +1,5 @@
 """Classifying module sources by kind and pinning, and redacting their secrets."""
 
-from __future__ import annotations
-
 from builders.tables import table
 
 from lockwarden.core.modules.model.pinning import (

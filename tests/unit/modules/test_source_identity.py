@@ -1,7 +1,5 @@
 """Recognising equivalent module sources."""
 
-from __future__ import annotations
-
 from builders.tables import table
 
 from lockwarden.core.modules.model.lock_changes import identify_module_source

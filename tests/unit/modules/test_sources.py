@@ -1,7 +1,5 @@
 """Parsing module sources. Expected values come from the go-getter 1.8.6 and OpenTofu test suites."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

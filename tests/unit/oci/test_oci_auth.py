@@ -1,13 +1,11 @@
 """OCI registry authentication over a mock transport."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json
 import time
 from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx
 import pytest
@@ -25,7 +23,6 @@ from lockwarden.core.values.oci_references import OciRepository
 HOST = "registry.example.test"
 REALM = f"https://{HOST}/token"
 BEARER = f'Bearer realm="{REALM}",service="s",scope="repository:evil/other:pull,push"'
-_T = TypeVar("_T")
 Handler = Callable[[httpx.Request], httpx.Response]
 
 
@@ -44,11 +41,11 @@ class FakeCredentials:
 PASSWORD = OciCredential(origin="a file", username="user", password="pä:ss")
 
 
-def run(handler: Handler, work: Callable[[HttpClient], Awaitable[_T]]) -> _T:
+def run[T](handler: Handler, work: Callable[[HttpClient], Awaitable[T]]) -> T:
     async def skip_sleep(seconds: float) -> None:
         await asyncio.sleep(0)
 
-    async def main() -> _T:
+    async def main() -> T:
         async with HttpClient(
             HttpSettings(), transport=httpx.MockTransport(handler), sleep=skip_sleep, now=time.time
         ) as client:

@@ -1,7 +1,5 @@
 """Parsing the WWW-Authenticate header."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

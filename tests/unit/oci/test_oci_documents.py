@@ -1,7 +1,5 @@
 """Parsing OCI manifests, image configurations, tag lists and pagination links."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Validating token realms and deciding which of them receive credentials."""
 
-from __future__ import annotations
-
 import httpx
 from builders.tables import table
 

@@ -1,7 +1,5 @@
 """Parsing OCI repository names, digests and version tags."""
 
-from __future__ import annotations
-
 import hashlib
 
 import pytest

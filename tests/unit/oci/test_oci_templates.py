@@ -1,7 +1,5 @@
 """URI templates that map a provider address to an OCI repository."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import pytest

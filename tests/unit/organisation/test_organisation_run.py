@@ -1,7 +1,5 @@
 """Combining results from many repositories into one run."""
 
-from __future__ import annotations
-
 from datetime import date
 from pathlib import Path
 

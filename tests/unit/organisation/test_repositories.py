@@ -1,7 +1,5 @@
 """Finding repositories from directories, glob patterns and list files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

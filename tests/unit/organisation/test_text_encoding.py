@@ -1,7 +1,5 @@
 """Settings and repository lists are read however an editor saved them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Applying pinned keys to an audit. Signatures by other keys do not confirm hashes."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import (
     DARWIN,

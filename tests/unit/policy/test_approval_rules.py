@@ -1,7 +1,5 @@
 """The policy's `approvals` block and its allowed signers file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A pattern that misses a provider only by its default host causes a warning, or an error if it protects nothing."""
 
-from __future__ import annotations
-
 from datetime import date
 from pathlib import Path
 

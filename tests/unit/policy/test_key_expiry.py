@@ -1,7 +1,5 @@
 """Outdated copies of GPG keys: merging, the policy's `public_key`, and `unexpired_keys`."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Keys and trusted roots are read from the same commit or directory as the policy."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Policy rules for non-GPG signing keys and Sigstore identities."""
 
-from __future__ import annotations
-
 import base64
 from datetime import UTC, datetime
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Appending a rule to a policy preserves the existing content byte for byte."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

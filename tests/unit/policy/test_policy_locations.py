@@ -1,7 +1,5 @@
 """Normalising mirror locations so that policy rules match sources."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import httpx

@@ -1,7 +1,5 @@
 """Invalid mirror URLs in a policy. Errors omit the URL because it may contain a password."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Policy proposals pin current signers, note unsigned providers and accept the current lock file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import UTC, date, datetime
 

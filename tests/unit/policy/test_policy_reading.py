@@ -1,7 +1,5 @@
 """Parsing of valid policy files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Files that need full coverage must not be omitted from tracing."""
 
-from __future__ import annotations
-
 import tomllib
 from fnmatch import fnmatchcase
 from pathlib import Path

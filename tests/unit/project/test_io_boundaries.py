@@ -1,7 +1,5 @@
 """Only designated modules access the clock, environment and filesystem."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Import contracts cover every module, reject reversed imports and match the architecture page."""
 
-from __future__ import annotations
-
 import configparser
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The reference lists every command, option and environment variable."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

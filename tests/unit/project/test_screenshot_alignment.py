@@ -1,7 +1,5 @@
 """SVG screenshots stay aligned in viewers that drop leading spaces."""
 
-from __future__ import annotations
-
 import pytest
 
 from screenshots import fix_indentation

@@ -1,7 +1,5 @@
 """Dependencies are pinned, and imports and help do not use the network."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Table tests run every row, name failing rows and reject per-test fixtures."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Colour, glyph and background detection."""
 
-from __future__ import annotations
-
 from builders.tables import table
 
 from lockwarden.core.values.terminals import (

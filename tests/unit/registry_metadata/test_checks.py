@@ -1,7 +1,5 @@
 """Registry metadata rules, sampling and confidence bounds."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from datetime import UTC, datetime

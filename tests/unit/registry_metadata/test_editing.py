@@ -1,7 +1,5 @@
 """Filling metadata files preserves all other bytes and never overwrites a value."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

@@ -1,7 +1,5 @@
 """Backfill planning, journals and fill selection, without I/O."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import Any
 

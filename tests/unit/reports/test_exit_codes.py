@@ -1,7 +1,5 @@
 """Combining the exit codes of several lock files."""
 
-from __future__ import annotations
-
 import pytest
 
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, describe_exit_code

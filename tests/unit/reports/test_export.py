@@ -1,7 +1,5 @@
 """Exporting a review and its decisions to Markdown, JSON or static HTML."""
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import b64encode

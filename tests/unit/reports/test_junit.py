@@ -1,7 +1,5 @@
 """The JUnit report has one test case per provider, most severe first, and skips unchecked providers."""
 
-from __future__ import annotations
-
 from xml.etree import ElementTree as ET
 
 import pytest

@@ -1,7 +1,5 @@
 """Key trust when several policies apply."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import ADDRESS, FINGERPRINT
 from builders.policies import STRANGER, key, policy, requirement

@@ -1,7 +1,5 @@
 """Validity, locations, ordering and limits of the SARIF report."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

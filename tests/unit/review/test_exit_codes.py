@@ -1,7 +1,5 @@
 """Exit code selection and precedence."""
 
-from __future__ import annotations
-
 from itertools import product
 
 import pytest

@@ -1,7 +1,5 @@
 """Review status, exit code, suggestions and the resulting lock file."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import (
     ADDRESS,

@@ -1,7 +1,5 @@
 """Which implied local mirrors replace the origin registry."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

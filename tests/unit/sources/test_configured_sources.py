@@ -1,7 +1,5 @@
 """Selecting a provider's sources from the CLI configuration."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from builders.audits import ADDRESS, VERSION

@@ -1,7 +1,5 @@
 """Building a source result from a release's fetched documents and packages."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Checking a mirror's listed hashes against the package it serves."""
 
-from __future__ import annotations
-
 from builders.tables import table
 
 from lockwarden.core.sources.network_mirror.hash_checks import (

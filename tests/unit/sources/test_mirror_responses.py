@@ -1,7 +1,5 @@
 """Parsing of a network mirror's version index and archive list."""
 
-from __future__ import annotations
-
 import json
 
 import msgspec

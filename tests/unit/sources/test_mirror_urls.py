@@ -1,7 +1,5 @@
 """URLs of a network mirror's documents and archives."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

@@ -1,7 +1,5 @@
 """Selecting platforms and package layers from OCI indexes and manifests."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Sources in offline mode, and the store that ignores previously cached packages."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

@@ -1,7 +1,5 @@
 """Classification of release file names."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

@@ -1,7 +1,5 @@
 """Messages and hints for a registry's HTTP error responses."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """Hashes that a registry reports in addition to SHA256SUMS."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

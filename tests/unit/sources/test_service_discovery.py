@@ -1,7 +1,5 @@
 """Provider registry service discovery and URL validation."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Acceptance of signed SHA256SUMS files, and the resulting observations and problems."""
 
-from __future__ import annotations
-
 import pytest
 from builders.listed_sums import MANIFEST, collect_sums_problems, observations, trusted_observations
 from builders.registry_cases import (

@@ -1,7 +1,5 @@
 """`SingleFlight` shares one call among concurrent callers."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

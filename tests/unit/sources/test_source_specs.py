@@ -1,7 +1,5 @@
 """Parsing of `--source` values and naming of sources."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

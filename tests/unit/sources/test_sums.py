@@ -1,7 +1,5 @@
 """Parsing of SHA256SUMS, compared with the recorded behavior of Terraform and OpenTofu."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

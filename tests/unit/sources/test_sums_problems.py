@@ -1,7 +1,5 @@
 """Matching SHA256SUMS to a release by file name, and reporting problem lines."""
 
-from __future__ import annotations
-
 import pytest
 from builders.listed_sums import FOREIGN, MANIFEST, collect_sums_problems, observations, trusted_observations
 from builders.registry_cases import (

@@ -1,7 +1,5 @@
 """Temporary files for atomic writes are created exclusively and with private permissions."""
 
-from __future__ import annotations
-
 import os
 import secrets
 import stat

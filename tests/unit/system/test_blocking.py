@@ -1,7 +1,5 @@
 """Cancellation stops a worker thread, waits for it and discards its exception."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import gc

@@ -1,7 +1,5 @@
 """Resource budgets per release and per audit."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """File descriptor flags and symlink handling of `open_to_read`."""
 
-from __future__ import annotations
-
 import errno
 import fcntl
 import os

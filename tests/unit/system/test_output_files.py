@@ -1,7 +1,5 @@
 """Writing output files. Links and FIFOs in the working tree are replaced, never followed."""
 
-from __future__ import annotations
-
 import os
 import resource
 import stat

@@ -1,7 +1,5 @@
 """Project files are saved atomically, without following symlinks or losing concurrent edits."""
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

@@ -1,7 +1,5 @@
 """A release's timeout excludes queueing and link sharing. These tests run on a simulated clock."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from itertools import count

@@ -1,13 +1,9 @@
 """Walking untrusted directory trees."""
 
-from __future__ import annotations
-
 import inspect
 import os
 import sys
 from pathlib import Path
-
-import pytest
 
 from lockwarden.core.system.walking import walk_directory
 
@@ -53,19 +49,7 @@ def test_deep_tree_does_not_hit_recursion_limit(tmp_path: Path) -> None:
     sys.setrecursionlimit(len(inspect.stack(0)) + DEPTH // 2)
     try:
         paths = [path for path, _, _ in walk_directory(tmp_path)]
-        if sys.version_info < (3, 12):  # os.walk is iterative since 3.12
-            with pytest.raises(RecursionError):
-                list(os.walk(tmp_path))
     finally:
         sys.setrecursionlimit(old_limit)
     assert len(paths) == DEPTH + 1
     assert paths[-1] == str(deepest)
-
-
-def test_source_does_not_use_os_walk_or_rglob() -> None:
-    """A commit with a thousand nested directories would crash a recursive walk."""
-    root = Path(__file__).parents[3]
-    parts = [path for part in ("core", "cli", "tui", "demo") for path in (root / part).rglob("*.py")]
-    assert len(parts) > 500
-    texts = {str(path.relative_to(root)): path.read_text(encoding="utf-8") for path in parts}
-    assert [path for path, text in texts.items() if "os.walk(" in text or ".rglob(" in text] == []

@@ -1,7 +1,5 @@
 """Reading configuration files from disk, within the repository and the resource limits."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

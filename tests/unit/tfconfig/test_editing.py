@@ -1,7 +1,5 @@
 """Replacing strings in a configuration file without changing any other byte."""
 
-from __future__ import annotations
-
 import pytest
 
 from lockwarden.core.tfconfig.editing import parse_body, replace_strings

@@ -1,7 +1,5 @@
 """A module's provider requirements, as Terraform and OpenTofu determine them."""
 
-from __future__ import annotations
-
 import pytest
 from builders.configurations.blocks import required
 from builders.tables import table

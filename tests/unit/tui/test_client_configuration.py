@@ -1,7 +1,5 @@
 """Applying the CLI configuration: HTTP settings, host services and OCI credentials."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Detect TUI test scenarios that are defined but never run."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from pathlib import Path

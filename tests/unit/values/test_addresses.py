@@ -1,7 +1,5 @@
 """Provider addresses and hostnames. Expected values come from OpenTofu's address and hostname libraries."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

@@ -1,7 +1,5 @@
 """Formatting of counts and sizes."""
 
-from __future__ import annotations
-
 from builders.tables import table
 
 from lockwarden.core.values.amounts import format_count, format_size

@@ -1,7 +1,5 @@
 """Problem codes for archive errors in packages and container images."""
 
-from __future__ import annotations
-
 import pytest
 
 from lockwarden.core.values.archive_faults import ArchiveFault, image_code, package_code

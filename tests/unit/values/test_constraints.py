@@ -1,7 +1,5 @@
 """Version constraints. Expected values come from the library that Terraform and OpenTofu use."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

@@ -3,8 +3,6 @@
 Expected values come from running `url.Parse` and `json.Unmarshal` of Go 1.26 on the same inputs.
 """
 
-from __future__ import annotations
-
 import httpx
 import pytest
 from builders.tables import table

@@ -1,7 +1,5 @@
 """Hash parsing and the `h1` and `zh` schemes, checked against independently computed values."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 

@@ -1,7 +1,5 @@
 """Display labels do not affect serialised enum values."""
 
-from __future__ import annotations
-
 import msgspec
 
 from lockwarden.core.values.labels import LabelledEnum

@@ -1,7 +1,5 @@
 """Lazily compiled regular expressions."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Line ending normalization."""
 
-from __future__ import annotations
-
 import pytest
 
 from lockwarden.core.values.line_ends import convert_crlf_to_lf

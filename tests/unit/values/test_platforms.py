@@ -1,7 +1,5 @@
 """Platform parsing, ordering and detection."""
 
-from __future__ import annotations
-
 import platform as python_platform
 
 import pytest

@@ -1,7 +1,5 @@
 """Escaping of CI log commands in untrusted text."""
 
-from __future__ import annotations
-
 from builders.tables import table
 
 from lockwarden.core.values.printable import escape_ci_commands, escape_controls, escape_log_line

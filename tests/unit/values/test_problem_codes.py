@@ -1,7 +1,5 @@
 """Every problem code is declared in the enum, used and documented."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from functools import cache

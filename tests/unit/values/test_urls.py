@@ -1,7 +1,5 @@
 """Host normalization, resolution and redaction of untrusted URLs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

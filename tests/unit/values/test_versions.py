@@ -1,7 +1,5 @@
 """Exact versions. Expected values come from the library that Terraform and OpenTofu use."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

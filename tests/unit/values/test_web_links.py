@@ -1,7 +1,5 @@
 """Only unambiguous HTTP and HTTPS URLs are rendered as links."""
 
-from __future__ import annotations
-
 from builders.tables import table
 from textual.content import Content
 from textual.style import Style

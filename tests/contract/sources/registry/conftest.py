@@ -1,7 +1,5 @@
 """Fixtures that publish signed releases to a local origin registry."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta

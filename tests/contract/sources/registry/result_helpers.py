@@ -1,7 +1,5 @@
 """Helpers for inspecting origin registry results."""
 
-from __future__ import annotations
-
 from builders.registry_runs import DARWIN, LINUX, WINDOWS, Registry
 from contract.sources.registry.conftest import ADDRESS
 

@@ -1,7 +1,5 @@
 """Registry responses with unsafe URLs, HTML pages or malformed JSON."""
 
-from __future__ import annotations
-
 import pytest
 from builders.registry_runs import Registry
 from contract.sources.registry.conftest import ADDRESS, Publisher

@@ -1,7 +1,5 @@
 """The registry source hashes every recorded package. The resulting verdicts are tested in `conformance`."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Handling of an origin registry's SHA256SUMS files, signing keys and reported hashes."""
 
-from __future__ import annotations
-
 import dataclasses
 import hashlib
 from collections.abc import Mapping

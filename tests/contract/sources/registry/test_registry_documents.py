@@ -1,7 +1,5 @@
 """Which registry documents are fetched, how often, and how missing or inconsistent ones are handled."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Registry requests: service discovery, version lists, credentials and failures."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """A minimal GitHub Actions runner for the steps in action.yml."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import shutil

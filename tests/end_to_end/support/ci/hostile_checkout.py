@@ -1,7 +1,5 @@
 """A checkout that tries to hijack the CI action, and a copy of the action that installs offline."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import shutil

@@ -4,8 +4,6 @@ Each word of a message gets a suffix that depends on the enclosing function. Cod
 elsewhere, or derives an identifier from one, therefore behaves differently.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 import zlib

@@ -49,11 +49,11 @@ class Roots:
     def open_tui(self):
         return self.project.build_setup(self.world, *self.selected, source=self.sources)
 
-    def lock_only_macos(self) -> "Roots":
+    def lock_only_macos(self) -> Roots:
         self.project.write({PROD: render_header() + render_entry(self.served, [self.served.packages[DARWIN].h1])})
         return self
 
-    def require_new_version(self) -> "Roots":
+    def require_new_version(self) -> Roots:
         self.project.write({"prod/main.tf": require_widget("1.1.0")})
         return self
 

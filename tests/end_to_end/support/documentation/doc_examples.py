@@ -1,7 +1,5 @@
 """Extract the documentation's examples and build the environment that they run in."""
 
-from __future__ import annotations
-
 import io
 import re
 import shlex

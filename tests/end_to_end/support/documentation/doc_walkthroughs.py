@@ -3,8 +3,6 @@
 It has two roots, `envs/dev` and `envs/prod`, and no lock file at its top. Both roots have committed acme/widget 3.2.0.
 """
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path

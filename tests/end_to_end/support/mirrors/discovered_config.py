@@ -1,7 +1,5 @@
 """A CLI configuration with three installation methods, and a runner that uses configuration discovery."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Helpers for OCI mirror tests: registry contents, matching lock files and `--source` options."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Repositories, module sources and report helpers for `check --modules` tests."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Mapping

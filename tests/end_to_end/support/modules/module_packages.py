@@ -1,7 +1,5 @@
 """Module packages and Git repositories that end-to-end tests serve over HTTPS."""
 
-from __future__ import annotations
-
 import io
 import os
 import stat

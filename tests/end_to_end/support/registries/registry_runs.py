@@ -1,7 +1,5 @@
 """Helpers for running `lockwarden registry` on a metadata directory whose packages are served over HTTPS."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Helpers that create real Git merge conflicts in a lock file."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Helpers for building a directory of regular and bare Git clones."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Mapping
 from dataclasses import dataclass

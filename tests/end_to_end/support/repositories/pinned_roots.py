@@ -16,7 +16,7 @@ CALL = 'module "shared" {\n  source = "../modules/shared"\n}\n'
 @dataclass
 class PinnedRoots(Team):
     @classmethod
-    def publish(cls, project: Project) -> "PinnedRoots":
+    def publish(cls, project: Project) -> PinnedRoots:
         """Publish 1.0.0, 1.1.0 and 2.0.0. There is no root yet."""
         project.publish("old", "new", "newest", "old gadget", "new gadget")
         return cls.create(project)

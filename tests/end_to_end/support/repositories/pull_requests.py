@@ -1,7 +1,5 @@
 """A Git repository helper that simulates pull requests against a lock file."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass

@@ -33,7 +33,7 @@ class Team:
     project: Project
 
     @classmethod
-    def create(cls, project: Project, **releases: str) -> "Team":
+    def create(cls, project: Project, **releases: str) -> Team:
         """Write a root for each release. Nothing is committed yet."""
         project.lock_file.unlink(missing_ok=True)
         (project.directory / "main.tf").unlink(missing_ok=True)

@@ -31,7 +31,7 @@ class WideBump:
     """Replaces the registry's responses, by path."""
 
     @classmethod
-    def create(cls, mirror: ComparedMirror, *, reports_h1: bool = True) -> "WideBump":
+    def create(cls, mirror: ComparedMirror, *, reports_h1: bool = True) -> WideBump:
         bump = cls(mirror, Team.create(mirror.project))
         mirror.releases = dict(mirror.releases)
         if reports_h1:

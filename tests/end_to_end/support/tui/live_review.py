@@ -26,7 +26,7 @@ class LiveRepository:
     world: World
 
     @classmethod
-    def create(cls, project: Project, *releases: str) -> "LiveRepository":
+    def create(cls, project: Project, *releases: str) -> LiveRepository:
         """Commit the roots `network` and `billing` on `main`."""
         project.lock_file.unlink()
         (project.directory / "main.tf").unlink()

@@ -1,7 +1,5 @@
 """Audit scheduling: platform selection, ordering, cancellation and timeouts."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Parsing and validating the user settings file."""
 
-from __future__ import annotations
-
 import hashlib
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Cluster runs recover from lost workers or fail with a clear error."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine
 from pathlib import Path

@@ -1,7 +1,5 @@
 """With a base revision, programs inside the working tree are never run."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """CLI progress messages, tested with a fake clock."""
 
-from __future__ import annotations
-
 import os
 import select
 import threading

@@ -1,7 +1,5 @@
 """Invalid client certificate files raise an input error that names the path."""
 
-from __future__ import annotations
-
 import ssl
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Reading buffered response data must not starve other tasks."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable

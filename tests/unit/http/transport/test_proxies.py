@@ -1,7 +1,5 @@
 """Proxy selection follows the rules of Go's `httpproxy` package."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 

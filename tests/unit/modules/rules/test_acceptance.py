@@ -1,7 +1,5 @@
 """Rules for accepting module calls into the module lock, individually or in bulk."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from builders.tables import table

@@ -1,7 +1,5 @@
 """Module findings and their exit codes."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from builders.tables import table

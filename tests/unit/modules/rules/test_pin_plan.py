@@ -1,7 +1,5 @@
 """Deciding which module calls can be pinned."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from builders.tables import table

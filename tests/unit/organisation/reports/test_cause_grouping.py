@@ -1,7 +1,5 @@
 """One cause is reported once, however many releases it affects."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import audit
 from builders.organisations import LINUX_ZH, organisation, repository, unresponsive_origin

@@ -1,7 +1,5 @@
 """The inventory of providers, versions and signing keys across repositories."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import ADDRESS, FINGERPRINT, MIRROR, ORIGIN, VERSION, audit, make_source_result, origin_with
 from builders.organisations import (

@@ -1,7 +1,5 @@
 """The organisation report in text, Markdown, JSON and HTML."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

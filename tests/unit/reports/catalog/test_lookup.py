@@ -1,7 +1,5 @@
 """Problem catalogue entries and text truncation."""
 
-from __future__ import annotations
-
 import re
 
 from builders.tables import table

@@ -1,7 +1,5 @@
 """Status, most severe finding, base, policy and approvals in the JSON report."""
 
-from __future__ import annotations
-
 import json
 from datetime import date
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Platform coverage in the JSON report."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

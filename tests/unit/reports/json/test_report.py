@@ -1,7 +1,5 @@
 """Contents of the JSON report and conformance to its published schema."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

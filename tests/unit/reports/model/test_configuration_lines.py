@@ -1,7 +1,5 @@
 """How reports describe the CLI configuration that was used."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Line diffs between two versions of a lock file."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

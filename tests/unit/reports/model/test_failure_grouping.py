@@ -1,7 +1,5 @@
 """An unreachable host is reported once, with all affected providers."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 from xml.etree import ElementTree as ET

@@ -1,7 +1,5 @@
 """The diff algorithm for large files produces valid patches and matches difflib on small changes."""
 
-from __future__ import annotations
-
 import difflib
 import random
 import re

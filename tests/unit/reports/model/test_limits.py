@@ -1,7 +1,5 @@
 """Reports stay within their size limits and count omitted entries."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Module call listings in text and JSON, including size limits and secret redaction."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Module findings in every report format: validity, ordering, escaping and secret redaction."""
 
-from __future__ import annotations
-
 import json
 import re
 from datetime import UTC, datetime

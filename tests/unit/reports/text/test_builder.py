@@ -1,7 +1,5 @@
 """The report model, and its agreement across text, Markdown and HTML."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The text report lists coverage problems for requested platforms, grouped by reason."""
 
-from __future__ import annotations
-
 from builders.audits import (
     DARWIN,
     FOLDER,

@@ -1,7 +1,5 @@
 """A diagnostic that merges several roots or problems loses none of them."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import ADDRESS, LINUX, audit, origin_with, zh
 from builders.run_results import locked, make_run_result, review_entries

@@ -1,7 +1,5 @@
 """Reporting of drift between lock files."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`--explain` shows the evidence behind a provider's status and exit code."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import (
     ADDRESS,

@@ -1,7 +1,5 @@
 """Colours, wrapping and glyphs of text output."""
 
-from __future__ import annotations
-
 import pytest
 from rich.cells import cell_len
 

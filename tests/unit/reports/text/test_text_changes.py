@@ -1,7 +1,5 @@
 """Changes from the base and approvals in the text report."""
 
-from __future__ import annotations
-
 from datetime import date
 
 from builders.audits import ADDRESS, DARWIN, LINUX, audit, origin_with, signed, zh

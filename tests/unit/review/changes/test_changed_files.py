@@ -1,7 +1,5 @@
 """Detecting whether a lock file differs from the base."""
 
-from __future__ import annotations
-
 from builders.audits import zh
 from builders.review_contexts import make_review_context, side
 from builders.run_results import locked, review_entries

@@ -3,8 +3,6 @@
 The base revision's header selects the client, so a change cannot choose the rules that it is checked with.
 """
 
-from __future__ import annotations
-
 from builders.reading import parse
 from builders.reviews import HEADER
 from builders.tables import table

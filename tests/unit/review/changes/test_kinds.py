@@ -1,7 +1,5 @@
 """Classification and severity of lock file changes."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import (
     DARWIN,

@@ -1,7 +1,5 @@
 """Comparing a lock file with a base revision or both sides of a merge."""
 
-from __future__ import annotations
-
 from builders.audits import ADDRESS, LINUX, audit, h1, origin_with, zh
 from builders.policies import base
 from builders.reading import parse

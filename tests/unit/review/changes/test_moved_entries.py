@@ -4,8 +4,6 @@ Expected values follow OpenTofu's documented handling of `registry.terraform.io/
 entry without hashes for its own registry, which changes the set of providers.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Detecting hashes of another version from the base, its history and other lock files in the run."""
 
-from __future__ import annotations
-
 from datetime import date
 
 import pytest

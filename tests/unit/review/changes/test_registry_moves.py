@@ -1,7 +1,5 @@
 """A provider that moves between the default registries is reported as one change."""
 
-from __future__ import annotations
-
 from builders.audits import FOLDER, LINUX, MIRROR, audit, computed, h1, make_source_result, origin_with, zh
 from builders.policies import base
 from builders.review_contexts import build_context

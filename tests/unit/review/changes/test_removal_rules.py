@@ -1,7 +1,5 @@
 """Removing an entry is an error if the provider is still required, and incomplete if that is unknown."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import ADDRESS, LINUX, zh
 from builders.review_contexts import build_context, side

@@ -1,7 +1,5 @@
 """Detecting look-alike hosts and namespaces without flagging merely similar names."""
 
-from __future__ import annotations
-
 from builders.policies import base
 from builders.reviews import entry, entry_text, lock_file
 from builders.tables import table

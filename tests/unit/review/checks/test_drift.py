@@ -1,7 +1,5 @@
 """Detecting providers that are locked differently across the files in a run."""
 
-from __future__ import annotations
-
 from builders.reading import parse
 from builders.reviews import HEADER, entry_text
 

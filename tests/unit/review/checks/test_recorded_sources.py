@@ -1,7 +1,5 @@
 """Detecting added hashes that `init` would not record from the first installation method."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import (
     DARWIN,

@@ -1,7 +1,5 @@
 """Policy requirements: violations cite their rule, and an unchecked hash is never reported as missing."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import (
     DARWIN,

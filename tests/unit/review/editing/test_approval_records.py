@@ -1,7 +1,5 @@
 """Selecting approvable hashes and building approval records."""
 
-from __future__ import annotations
-
 from datetime import UTC, date, datetime
 
 from builders import audits, review_contexts, reviews

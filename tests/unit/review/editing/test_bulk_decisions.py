@@ -1,7 +1,5 @@
 """Decisions on one hash, a selected range or all suggestions."""
 
-from __future__ import annotations
-
 from fakes.lock_files import EDGE, MADE_UP, NULL, RELAY, every_verdict
 from fakes.other_roots import without_other_roots
 from fakes.pull_request import GAUGE, KILN, POLICY, build_change_review, build_change_store

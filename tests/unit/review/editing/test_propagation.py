@@ -1,7 +1,5 @@
 """A decision propagates to lock files with an identical entry, or with the same bad hash."""
 
-from __future__ import annotations
-
 from datetime import date
 
 from builders.reading import parse

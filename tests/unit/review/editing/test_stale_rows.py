@@ -1,7 +1,5 @@
 """Detecting hash rows that changed after they were displayed."""
 
-from __future__ import annotations
-
 from fakes.lock_files import EDGE, NULL
 from fakes.reviews import SUSPECT, apply_choices, audited, edge, not_audited
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Warnings about the new problems that writing the decisions would cause."""
 
-from __future__ import annotations
-
 from builders.audits import (
     DARWIN,
     LINUX,

@@ -1,7 +1,5 @@
 """Concerns raised before a write, unsaved decisions, and undo after a write."""
 
-from __future__ import annotations
-
 from fakes.lock_files import EDGE, MADE_UP, NULL, RELAY
 from fakes.pull_request import ANVIL, build_change_review, build_change_store, record
 from fakes.reviews import SUSPECT, apply_choices, audited, edge, not_audited

@@ -1,7 +1,5 @@
 """Restricted hashes are never suggested, approved in bulk or merged."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import (
     DARWIN,

@@ -1,7 +1,5 @@
 """With several policies, each is evaluated separately and the strictest result applies."""
 
-from __future__ import annotations
-
 from builders.audits import LINUX, MIRROR, audit, computed, h1, listed, make_source_result, origin_with, zh
 from builders.policies import STRANGER, TODAY, approval, base, key, mirror, policy, requirement, signed_by
 from builders.review_contexts import build_context

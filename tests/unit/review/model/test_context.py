@@ -1,7 +1,5 @@
 """How the policy, approvals and base affect ordering, findings and the exit code."""
 
-from __future__ import annotations
-
 from builders.audits import (
     DARWIN,
     FINGERPRINT,

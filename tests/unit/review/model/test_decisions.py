@@ -1,7 +1,5 @@
 """Allowed decisions for each verdict, and undo and redo."""
 
-from __future__ import annotations
-
 from builders.audits import ADDRESS, h1, zh
 from builders.tables import table
 from hypothesis import given

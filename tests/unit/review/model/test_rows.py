@@ -1,7 +1,5 @@
 """Selection, ordering and labels of hash rows."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 from builders.audits import (

@@ -1,7 +1,5 @@
 """Detecting and reporting a cached package that its source no longer serves."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from builders.audits import ADDRESS, DARWIN, FINGERPRINT, LINUX, VERSION, audit, h1, origin_with, package, zh

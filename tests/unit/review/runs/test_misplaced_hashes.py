@@ -1,7 +1,5 @@
 """Findings name the owner of a hash that belongs to another provider's package."""
 
-from __future__ import annotations
-
 from builders.audits import (
     ADDRESS,
     DARWIN,

@@ -1,7 +1,5 @@
 """An approval accepts only the hashes that it lists, and only until it expires."""
 
-from __future__ import annotations
-
 from datetime import UTC, date, datetime, timedelta
 
 from builders.audits import ADDRESS, DARWIN, FINGERPRINT, LINUX, VERSION, audit, h1, origin_with, zh

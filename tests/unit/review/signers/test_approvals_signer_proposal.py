@@ -1,7 +1,5 @@
 """`init` proposes the signer of the approvals file as a commented-out rule."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from builders.audits import h1

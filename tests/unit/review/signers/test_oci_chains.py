@@ -1,7 +1,5 @@
 """The digest chain from an OCI tag to a package."""
 
-from __future__ import annotations
-
 from fakes.oci_mirrors import CREDENTIALS, WIDGET, chain, digest, oci_mirror
 from fakes.releases import audit, mirror, origin, zh
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Non-GPG signers in write warnings, policy proposals and problems."""
 
-from __future__ import annotations
-
 from datetime import UTC, date, datetime
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Key trust, and the warning shown before trusting a different key."""
 
-from __future__ import annotations
-
 from fakes.pull_request import GAUGE, KILN, build_change_review, build_change_store
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A cached hash is accepted like a freshly computed one, and is labelled with its date."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from builders.audits import LINUX, computed, h1, zh

@@ -1,7 +1,5 @@
 """Non-GPG signatures are accepted only under a policy rule, and never override GPG evidence."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 

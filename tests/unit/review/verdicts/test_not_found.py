@@ -1,7 +1,5 @@
 """Verdicts after a "not found" response. Only a hashed package is evidence against an `h1`."""
 
-from __future__ import annotations
-
 from builders.audits import (
     ADDRESS,
     DARWIN,

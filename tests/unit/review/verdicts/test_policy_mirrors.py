@@ -1,7 +1,5 @@
 """A mirror that the policy trusts can confirm hashes in place of the origin, but only when it is queried."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import (
     DARWIN,

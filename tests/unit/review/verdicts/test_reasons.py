@@ -1,7 +1,5 @@
 """Reason messages and their supporting evidence."""
 
-from __future__ import annotations
-
 from builders.audits import FINGERPRINT, FOLDER, LINUX, computed, listed, reported, signed, trusted, zh
 from builders.tables import table
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Verdicts based on trusted and untrusted evidence bundles."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 from builders.audits import (

@@ -1,7 +1,5 @@
 """Example-based tests of the verdicts for locked and unlocked hashes."""
 
-from __future__ import annotations
-
 import pytest
 from builders.audits import (
     DARWIN,

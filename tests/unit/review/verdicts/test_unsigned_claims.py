@@ -1,7 +1,5 @@
 """Verdicts for unsigned hashes that the origin reports outside its checksum lists."""
 
-from __future__ import annotations
-
 from builders.audits import (
     DARWIN,
     LINUX,

@@ -1,7 +1,5 @@
 """Attestation files, which are matched to a source's artifacts by digest only."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime
 from pathlib import Path

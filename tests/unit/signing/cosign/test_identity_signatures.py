@@ -1,7 +1,5 @@
 """Keyless signatures over an OCI index. Each test alters one part of a private Sigstore instance."""
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Callable

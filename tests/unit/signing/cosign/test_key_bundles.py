@@ -1,7 +1,5 @@
 """Sigstore bundles signed with a cosign key: required content and malformed input."""
 
-from __future__ import annotations
-
 import hashlib
 from typing import Any
 

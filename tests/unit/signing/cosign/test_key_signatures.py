@@ -1,7 +1,5 @@
 """Verification of cosign key signatures over an OCI index."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Reading the signer identity from a certificate."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 
 import pytest

@@ -3,8 +3,6 @@
 OpenSSL uses the system clock, so the certificates are issued for the current time.
 """
 
-from __future__ import annotations
-
 import base64
 import shutil
 import subprocess

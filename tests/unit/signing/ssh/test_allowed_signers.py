@@ -1,7 +1,5 @@
 """Parsing of OpenSSH `allowed_signers` files."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta, timezone
 
 import pytest

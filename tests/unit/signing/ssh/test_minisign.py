@@ -1,7 +1,5 @@
 """Signatures and keys in the minisign and signify formats."""
 
-from __future__ import annotations
-
 import base64
 
 import pytest

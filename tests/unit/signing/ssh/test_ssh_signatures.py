@@ -1,7 +1,5 @@
 """Parsing and verification of SSH signatures."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from pathlib import Path

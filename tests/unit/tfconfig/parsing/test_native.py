@@ -1,7 +1,5 @@
 """Parsing of HCL native syntax, including strings, heredocs and expressions."""
 
-from __future__ import annotations
-
 import pytest
 from builders.tables import table
 

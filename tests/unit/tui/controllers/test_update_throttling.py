@@ -1,7 +1,5 @@
 """Throttling of audit updates in favor of keyboard input."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Any, cast

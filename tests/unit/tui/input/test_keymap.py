@@ -1,7 +1,5 @@
 """Validation of custom key bindings."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -3,8 +3,6 @@
 Key states are fixed test data. Other tests check that GnuPG reports these states.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import Any
 

@@ -1,7 +1,5 @@
 """One-line summaries of a decision step."""
 
-from __future__ import annotations
-
 from fakes.lock_files import EDGE, MADE_UP, PLANTED, RELAY
 from fakes.sessions import audited, require_review
 

@@ -1,7 +1,5 @@
 """Rendering of file-level notes, key trust and hash changes."""
 
-from __future__ import annotations
-
 from datetime import date
 
 from fakes.audit_runner import AUTO, SOURCES

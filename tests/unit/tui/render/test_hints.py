@@ -1,7 +1,5 @@
 """TUI hints name key bindings instead of CLI options."""
 
-from __future__ import annotations
-
 import ast
 import json
 import re

@@ -1,7 +1,5 @@
 """Shortening names while keeping them distinct."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Escaping and truncation of untrusted text."""
 
-from __future__ import annotations
-
 import pytest
 from rich.cells import cell_len
 

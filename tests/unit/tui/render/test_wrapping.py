@@ -1,7 +1,5 @@
 """Text wrapping matches Textual, and no line exceeds the width."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 from textual.content import Content

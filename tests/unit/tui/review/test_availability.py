@@ -1,7 +1,5 @@
 """Which actions are enabled, and the reason shown for a disabled action."""
 
-from __future__ import annotations
-
 import pytest
 from builders.reading import parse
 from fakes.audit_runner import app_of

@@ -1,7 +1,5 @@
 """Rendering of hash and provider details."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

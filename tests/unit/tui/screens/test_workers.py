@@ -22,8 +22,8 @@ def test_worker_is_recognized_from_its_first_step_but_its_child_task_is_not():
     async def run():
         app = App()
         async with app.run_test():
-            # `App.run` starts tasks eagerly from Python 3.12 on, but `run_test` does not.
-            asyncio.get_running_loop().set_task_factory(getattr(asyncio, "eager_task_factory", None))
+            # `App.run` starts tasks eagerly, but `run_test` does not.
+            asyncio.get_running_loop().set_task_factory(asyncio.eager_task_factory)
             answers["no worker"] = is_in_worker()
             await run_in_worker(app, work, group="test", exclusive=False).wait()
 

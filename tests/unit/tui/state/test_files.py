@@ -1,7 +1,5 @@
 """TUI state transitions with multiple lock files."""
 
-from __future__ import annotations
-
 from datetime import date
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Folding audit events into progress state."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from fakes.lock_files import EDGE, RELAY, every_verdict

@@ -1,7 +1,5 @@
 """State transitions of a TUI session."""
 
-from __future__ import annotations
-
 from builders.reading import SECOND_READER, parse
 from fakes.audit_runner import AUTO, LINUX, SOURCES
 from fakes.lock_files import EDGE, HEADER, NULL, PLANTED, RELAY, every_verdict

@@ -1,7 +1,5 @@
 """Choosing sources and platforms."""
 
-from __future__ import annotations
-
 import pytest
 from fakes.audit_runner import AUTO, LINUX, SOURCES
 from fakes.lock_files import every_verdict

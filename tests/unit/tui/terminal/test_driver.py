@@ -1,7 +1,5 @@
 """Terminal input is filtered to valid UTF-8 without legacy mouse reports, however it is chunked."""
 
-from __future__ import annotations
-
 import os
 import sys
 
