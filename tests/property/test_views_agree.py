@@ -172,7 +172,9 @@ def generate(seed):
     for number in range(rng.randint(1, 5)):
         add_root(repository, f"root{number}", states, choose, has_base, rng)
 
-    repository.files = audit_roots(repository.roots, tuple(repository.audits))
+    audited = audit_roots(repository.roots, tuple(repository.audits))
+    # The TUI has a result only after it has looked for replaced packages. The generator plants none.
+    repository.files = replace(audited, uncompared=frozenset())
     results = tuple(build_file_result(path, session) for path, session in repository.files.sessions.items())
     repository.run = RunResult(sources=(DIRECT,), files=results)
     return repository
