@@ -13,7 +13,9 @@ ROOT = Path(__file__).parents[3]
 PINNED = re.compile(r"[a-z0-9]([a-z0-9._-]*[a-z0-9])?(\[[a-z0-9,_-]+\])?==\S+( ; [^\\]+)?")
 HASHES = re.compile(r"( \\\n    --hash=sha256:[0-9a-f]{64})+\Z")
 INSTALLATION = re.compile(r"(?:pip\"?|\{pip\[@\]\}\") install\b((?:[^\n\\]|\\\n)*)")
-BY_NAME = re.compile(r"""(?:\b(?:pipx?|tool|pip3) install|uvx)(?: --?[\w-]+)* ["'“]?lockwarden\b(?!\.whl)""")
+BY_NAME = re.compile(
+    r"""(?:\b(?:pipx?|tool|pip3) install|uvx)(?: --python \S+| --?[\w-]+)* ["'“]?lockwarden\b(?!\.whl)"""
+)
 PARTS = ("cli", "core", "demo", "src", "tui", "scripts")
 AUDIT_HOOK = """
 import sys
@@ -84,6 +86,7 @@ def test_no_text_suggests_installing_by_package_name() -> None:
 
     assert matches == []
     assert len(BY_NAME.findall("pip install lockwarden; pipx install 'lockwarden[serve]'; uvx lockwarden")) == 3
+    assert BY_NAME.search("pipx install --python python3 lockwarden")
 
 
 def test_install_commands_run_python_in_isolated_mode() -> None:
