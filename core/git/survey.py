@@ -1,12 +1,13 @@
 """Search a directory once per run for what Git's lists do not show. This runs no program."""
 
 import os
+from collections.abc import Iterable
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
 from lockwarden.core.git.sharing import compute_once_per_run
-from lockwarden.core.system.lock_file_search import FoundLockFile, UnreadableDirectory, walk_lock_files
+from lockwarden.core.system.lock_file_search import FoundLockFile, SearchEntry, UnreadableDirectory, walk_lock_files
 
 
 class Survey(NamedTuple):
@@ -16,32 +17,69 @@ class Survey(NamedTuple):
     """The directories that cannot be listed. Git leaves them out of its lists."""
 
 
+class DirectoryListing(NamedTuple):
+    """The names in a directory, apart from `.git`. Slashes join them, because lists take several times the memory."""
+
+    files: str
+    """Includes the symlinks, as in Git."""
+    directories: str
+    has_symlink: bool
+
+    @classmethod
+    def from_entries(cls, entries: Iterable[os.DirEntry[str]]) -> DirectoryListing:
+        files, directories, has_symlink = [], [], False
+        for entry in entries:
+            if entry.name == ".git":
+                continue
+            if entry.is_dir(follow_symlinks=False):
+                directories.append(entry.name)
+            else:
+                files.append(entry.name)
+                has_symlink = has_symlink or entry.is_symlink()
+        return cls("/".join(files), "/".join(directories), has_symlink)
+
+    def list_files(self, prefix: bytes) -> list[bytes]:
+        return _add_prefix(prefix, self.files)
+
+    def list_directories(self, prefix: bytes) -> list[bytes]:
+        return _add_prefix(prefix, self.directories)
+
+
+def _add_prefix(prefix: bytes, joined_names: str) -> list[bytes]:
+    if not joined_names:
+        return []
+    return [prefix + name for name in os.fsencode(joined_names).split(b"/")]
+
+
 def survey_directory(top: Path) -> Survey:
     """Performs blocking I/O. Only the top of a working tree is shared, because a run can name any number of others."""
     if not os.path.lexists(top / ".git"):
-        return _search(top, without_symlinks=[])
+        return _summarize(walk_lock_files(top))
     root = Path(os.path.realpath(top))
     return compute_once_per_run(root, (Survey, top), partial(_search_working_tree, top, root))
 
 
-def get_directories_without_symlinks(root: Path) -> set[bytes]:
-    """Return the repository paths in which the run's survey has seen no symlink. Empty without a survey.
+def get_surveyed_directories(root: Path) -> dict[bytes, DirectoryListing]:
+    """Return the survey's listings from the start of the run, by repository path. Empty without a survey.
 
-    Git does not say which untracked files are symlinks. This saves asking for the status of each.
+    This saves a second walk for the ignored files, and asking each untracked file whether it is a symlink.
     """
-    return compute_once_per_run(root, get_directories_without_symlinks, set)
+    return compute_once_per_run(root, get_surveyed_directories, dict)
 
 
 def _search_working_tree(top: Path, root: Path) -> Survey:
-    without_symlinks: list[str] = []
-    survey = _search(top, without_symlinks)
-    names = (os.fsencode(path.removeprefix(str(top)).removeprefix("/")) for path in without_symlinks)
-    get_directories_without_symlinks(root).update(names)
-    return survey
+    surveyed = get_surveyed_directories(root)
+    top_name = str(top)
+
+    def note_listing(directory: str, entries: list[os.DirEntry[str]]) -> None:
+        git_path = os.fsencode(directory.removeprefix(top_name).removeprefix("/"))
+        surveyed[git_path] = DirectoryListing.from_entries(entries)
+
+    return _summarize(walk_lock_files(top, note_listing=note_listing))
 
 
-def _search(top: Path, without_symlinks: list[str]) -> Survey:
-    entries = list(walk_lock_files(top, note_without_symlinks=without_symlinks.append))
+def _summarize(search: Iterable[SearchEntry]) -> Survey:
+    entries = list(search)
     return Survey(
         lock_files=[entry for entry in entries if isinstance(entry, FoundLockFile)],
         unreadable=[entry.path for entry in entries if isinstance(entry, UnreadableDirectory)],

@@ -1,9 +1,7 @@
 """Keep searches out of the directories in which Git lists neither a configuration nor a lock file.
 
-The hook and `--affected-only` need Git's lists of tracked, untracked and ignored paths anyway, and together they name
+The hook and `--affected-only` need the lists of tracked, untracked and ignored paths anyway, and together they name
 every file. This only shortens the search for roots. A root can still read any file in such a directory.
-
-The lists omit an ignored directory or a clone that has replaced a tracked file. That directory is in no commit.
 """
 
 import os
@@ -47,7 +45,7 @@ def _iter_unrelated(repository: Repository, unreadable: Iterable[Path]) -> Itera
     # On macOS, Git's `App` and `app` are one directory.
     folded = {fold_name(os.fsdecode(directory)) for directory in relevant}
     folded.add("")  # The search starts at the top.
-    for directory in map(os.fsdecode, collect_directories(paths.names)):
+    for directory in map(os.fsdecode, paths.directories):
         # A search never gets below a directory that it skips.
         is_reached = fold_name(directory.rpartition("/")[0]) in folded
         if is_reached and fold_name(directory) not in folded:

@@ -59,7 +59,7 @@ def apply_event(event: str, place: Path, name: str, library: WorkTree, chance: r
             (place / name).symlink_to("code")
         case "directory symlink":
             (place / "link").symlink_to(library.folder)
-        case "file to directory" if "build" not in place.parts:
+        case "file to directory":
             (place / "code").unlink()
             touch(place / "code" / name)
         case "moved":

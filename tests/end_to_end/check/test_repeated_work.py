@@ -173,8 +173,8 @@ def test_hook_surveys_the_repository_once(project: Project, names: tuple[str, ..
     ):
         team.run("check", "--names-follow", "--base=HEAD", "--", *names)
     assert project.list_downloads()
-    assert count_names(listings)["web"] == 0
-    assert count_names(listings)["live"] == 3, "for lock files, for roots, and for the units' include"
+    assert count_names(listings)["web"] == 1, "for ignored files"
+    assert count_names(listings)["live"] == 4, "also for lock files, for roots, and for the units' include"
     assert count_names(evaluations)["unit3"] == 1
     assert count_names(comparisons)["en.json"] == 1
     assert max(Counter(call.args for call in selections.call_args_list).values()) == 1
@@ -389,7 +389,7 @@ def test_affected_only_lists_the_working_tree_once(two_roots: Team) -> None:
     with spy_on("lockwarden.core.git.executable.run_git_process") as processes:
         two_roots.run("check", "-r", "--affected-only")
     commands = [call.args[0] for call in processes.call_args_list]
-    assert sum("--others" in command and "--ignored" not in command for command in commands) == 1
+    assert sum("--others" in command for command in commands) == 1
 
 
 @pytest.mark.parametrize("searched", [None, ".", "../repository", "scratch"])

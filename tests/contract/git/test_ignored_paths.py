@@ -1,0 +1,132 @@
+"""The ignored paths that are derived from the disk are those that Git itself reports."""
+
+import errno
+import os
+import random
+import shutil
+from pathlib import Path
+
+import pytest
+from contract.git.repositories import Home, WorkTree
+
+from lockwarden.core.git import spelling as git_spelling
+from lockwarden.core.git.changes import ChangedPaths
+from lockwarden.core.git.sharing import share_git_results
+from lockwarden.core.git.survey import survey_directory
+from lockwarden.core.system.spelling import fold_name
+
+DIRECTORIES = ("a", "A", "é", "two words", ".hidden", "build", "node_modules")
+FILES = ("main.tf", "generated.tf", "debug.log", "keep.log", "line\nbreak", ".DS_Store")
+RULES = b"build/\nnode_modules\ngenerated.tf\n*.log\n!keep.log\n.DS_Store\n"
+
+
+@pytest.fixture(params=["after a survey", "without a survey"])
+def list_ignored(request: pytest.FixtureRequest, work: WorkTree):
+    work.write(".gitignore", RULES)
+
+    def list_ignored() -> set[str]:
+        with share_git_results():
+            if request.param == "after a survey":
+                survey_directory(work.folder)
+            repository = work.repository()
+            return {path.removeprefix(repository.root_prefix) for path in ChangedPaths(repository, []).ignored}
+
+    return list_ignored
+
+
+def add_files(work: WorkTree, chance: random.Random, count: int) -> list[Path]:
+    paths = []
+    for _ in range(count):
+        path = work.folder.joinpath(*chance.choices(DIRECTORIES, k=chance.randrange(4)), chance.choice(FILES))
+        if not os.path.lexists(path):
+            path.parent.mkdir(parents=True, exist_ok=True)
+            if chance.random() < 0.2:
+                path.symlink_to(chance.choice(("missing", "..")))
+            else:
+                path.touch()
+            paths.append(path)
+    return paths
+
+
+def list_files(work: WorkTree, paths: set[str]) -> set[str]:
+    """Replace each directory with the files and symlinks in it."""
+    files = set()
+    for path in (work.folder / name for name in paths):
+        members = path.rglob("*") if path.is_dir(follow_symlinks=False) else [path]
+        files.update(member for member in members if not member.is_dir(follow_symlinks=False))
+    return {str(file.relative_to(work.folder)) for file in files}
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_generated_layout_has_the_files_that_git_ignores(work: WorkTree, list_ignored, seed: int) -> None:
+    chance = random.Random(seed)
+    tracked = add_files(work, chance, 15)
+    work.git("add", "--force", ".")
+    for path in tracked[:4]:
+        path.unlink()
+    add_files(work, chance, 80)
+
+    expected = set(work.git("ls-files", "-z", "--others", "--ignored", "--exclude-standard").split("\0")[:-1])
+    assert expected
+    assert list_files(work, list_ignored()) == expected
+
+
+def test_directory_stands_for_everything_in_it(work: WorkTree, list_ignored) -> None:
+    for name in ("prod/main.tf", "prod/build/deep/a.tf", "prod/build/b.tf", "logs/deep/debug.log"):
+        work.write(name, b"")
+    assert list_ignored() == {"prod/build", "logs"}
+
+
+def test_ignored_path_can_replace_a_tracked_one_of_the_other_kind(work: WorkTree, list_ignored) -> None:
+    work.write("code", b"")
+    work.write("debug.log/main.tf", b"")
+    work.git("add", "--force", ".")
+    (work.folder / "code").unlink()
+    work.write("code/generated.tf", b"")
+    shutil.rmtree(work.folder / "debug.log")
+    work.write("debug.log", b"")
+    assert list_ignored() == {"code", "debug.log"}
+
+
+def test_directory_without_files_is_not_ignored(work: WorkTree, list_ignored) -> None:
+    """Otherwise every change would affect a root in which an empty `tests` is left."""
+    work.write("prod/main.tf", b"")
+    work.commit()
+    (work.folder / "prod/tests/unit").mkdir(parents=True)
+    assert list_ignored() == set()
+
+
+def test_unreadable_directory_may_have_files(work: WorkTree, list_ignored, monkeypatch) -> None:
+    (work.folder / "build").mkdir()
+    scandir = os.scandir
+
+    def refuse_build(path):
+        if os.fsdecode(path).endswith("build"):
+            raise PermissionError(errno.EACCES, "Permission denied")
+        return scandir(path)
+
+    with monkeypatch.context() as patches:
+        patches.setattr("os.scandir", refuse_build)  # Root ignores modes.
+        assert list_ignored() == {"build"}
+
+
+def test_deleted_directory_and_nested_clone_are_not_ignored(work: WorkTree, home: Home, list_ignored) -> None:
+    work.write("old/main.tf", b"")
+    work.commit()
+    shutil.rmtree(work.folder / "old")
+    home.init(f"{work.folder.name}/clone").write("debug.log", b"")
+    assert list_ignored() == set()
+
+
+@pytest.mark.parametrize("name", ["prod", "prod/main.tf"])
+def test_tracked_path_with_another_spelling_on_disk_is_not_ignored(
+    work: WorkTree, list_ignored, monkeypatch, name: str
+) -> None:
+    """The case-insensitive disk is simulated, so a rule must keep Git from listing the new spelling."""
+    work.write("prod/main.tf", b"")
+    work.write(".gitignore", b"PROD\nMAIN.TF\n")
+    work.git("-c", "core.ignoreCase=false", "add", ".")
+    path = work.folder / name
+    path.rename(path.with_name(path.name.upper()))
+    monkeypatch.setattr(git_spelling, "is_same_entry", lambda first, second: fold_name(first) == fold_name(second))
+    assert list_ignored() == set()
