@@ -12,7 +12,7 @@ from contract.git.repositories import Home, WorkTree
 from lockwarden.core.git import spelling as git_spelling
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.sharing import share_git_results
-from lockwarden.core.git.survey import survey_directory
+from lockwarden.core.git.survey import DirectoryListing, survey_directory
 from lockwarden.core.system.spelling import fold_name
 
 DIRECTORIES = ("a", "A", "é", "two words", ".hidden", "build", "node_modules")
@@ -94,6 +94,22 @@ def test_directory_without_files_is_not_ignored(work: WorkTree, list_ignored) ->
     work.commit()
     (work.folder / "prod/tests/unit").mkdir(parents=True)
     assert list_ignored() == set()
+
+
+def test_symlink_counts_as_a_file_wherever_it_leads(work: WorkTree, list_ignored) -> None:
+    (work.folder / "empty").mkdir()
+    (work.folder / "build").mkdir()
+    (work.folder / "build/link").symlink_to("../empty")
+    assert list_ignored() == {"build"}
+
+
+def test_listing_notes_a_symlink_in_any_position(tmp_path: Path) -> None:
+    (tmp_path / "file").touch()
+    (tmp_path / "link").symlink_to("file")
+    with os.scandir(tmp_path) as listing:
+        entries = list(listing)
+    assert DirectoryListing.from_entries(entries).has_symlink
+    assert DirectoryListing.from_entries(reversed(entries)).has_symlink
 
 
 def test_unreadable_directory_may_have_files(work: WorkTree, list_ignored, monkeypatch) -> None:
