@@ -1,67 +1,71 @@
-"""Find the paths that Git ignores, as those on disk that it does not list.
+"""Find the paths that Git ignores, among those on disk that it does not list.
 
-`git ls-files --ignored` would walk the whole working tree again, which the run's survey has often done already.
+`git ls-files --others --ignored --directory` would walk the whole working tree again, which the run's survey has often
+done already.
 """
 
 import os
-from collections.abc import Collection, Container, Iterator
+from collections.abc import Container, Sequence
 
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.survey import DirectoryListing, get_surveyed_directories
 
 
 def list_ignored_paths(
-    repository: Repository, files: Container[bytes], directories: Collection[bytes], nested: Collection[bytes]
-) -> list[bytes]:
+    repository: Repository, files: Container[bytes], directories: Container[bytes], nested: Container[bytes]
+) -> set[bytes]:
     """Return repository paths, of which a directory stands for everything in it. Blocks and raises GitError.
 
     `files` are the paths that Git tracks or would track, and `directories` are all those above them.
     `nested` are the submodules and clones, whose files belong to another repository.
     """
-    root_prefix = os.fsencode(repository.root_prefix)
-    known_directories = {*directories, *nested}
-    other_files, other_directories = [], []
-    for prefix, listing in _iter_listings(repository, directories):
+    spell = repository.spelling.spell  # On macOS, the disk's `app` can be Git's `App`.
+    unlisted_files: list[bytes] = []
+    unlisted_directories = []
+    pending = [b""]
+    while pending:
+        child_files, child_directories = _list_children(repository, pending.pop())
         # The kinds must agree, because an ignored directory can replace a tracked file, and the reverse.
-        other_files += [path for path in listing.list_files(prefix) if path not in files]
-        other_directories += [path for path in listing.list_directories(prefix) if path not in known_directories]
-
-    # On macOS, the disk's `app` can be Git's `App`.
-    spell = repository.spelling.spell
-    other_files = [path for path in other_files if spell(path) not in files]
-    other_directories = [path for path in other_directories if spell(path) not in known_directories]
-
-    # Git lists no directory without files, whether it ignores it or not. Nothing can be read from one.
-    return other_files + [path for path in other_directories if _may_have_files(root_prefix + path)]
+        unlisted_files += [path for path in child_files if path not in files and spell(path) not in files]
+        for path in child_directories:
+            if path in directories or spell(path) in directories:
+                pending.append(path)
+            elif path not in nested and spell(path) not in nested:
+                unlisted_directories.append(path)
+    return {*unlisted_files, *_search_unlisted(repository, unlisted_directories)}
 
 
-def _iter_listings(repository: Repository, directories: Collection[bytes]) -> Iterator[tuple[bytes, DirectoryListing]]:
-    """Yield the listing of the top and of each directory, with the prefix of its entries' repository paths."""
-    root_prefix = os.fsencode(repository.root_prefix)
-    surveyed = get_surveyed_directories(repository.root)
-    for directory in {b"", *directories}:
-        listing = surveyed.get(directory) or _read_listing(root_prefix + directory)
-        if listing is not None:
-            yield (directory + b"/" if directory else b""), listing
+def _search_unlisted(repository: Repository, directories: Sequence[bytes]) -> set[bytes]:
+    """Git lists nothing in these directories. Each is ignored, or has only ignored files and empty directories."""
+    ignored: set[bytes] = set()
+    children: dict[bytes, list[bytes]] = {}
+    level = directories
+    while level:
+        ignored |= repository.filter_ignored_untracked(level)
+        next_level = []
+        for directory in level:
+            if directory not in ignored:
+                child_files, child_directories = _list_children(repository, directory)
+                children[directory] = child_files + child_directories
+                ignored.update(child_files)
+                next_level += child_directories
+        level = next_level
+
+    # As in Git, a directory also counts if everything in it does. The deepest come first.
+    for directory, paths in reversed(children.items()):
+        if paths and ignored.issuperset(paths):
+            ignored.add(directory)
+    return ignored
 
 
-def _read_listing(directory: bytes) -> DirectoryListing | None:
-    try:
-        with os.scandir(os.fsdecode(directory)) as entries:
-            return DirectoryListing.from_entries(entries)
-    except OSError:
-        return None  # The index still lists a deleted directory, and Git cannot look into an unreadable one either.
-
-
-def _may_have_files(top: bytes) -> bool:
-    pending = [top]
-    try:
-        while pending:
-            with os.scandir(pending.pop()) as entries:
-                for entry in entries:
-                    if not entry.is_dir(follow_symlinks=False):
-                        return True
-                    pending.append(entry.path)
-    except OSError:
-        return True
-    return False
+def _list_children(repository: Repository, directory: bytes) -> tuple[list[bytes], list[bytes]]:
+    """Return the repository paths of the directory's files, and those of its directories."""
+    listing = get_surveyed_directories(repository.root).get(directory)
+    if listing is None:
+        try:
+            with os.scandir(repository.root_prefix + os.fsdecode(directory)) as entries:
+                listing = DirectoryListing.from_entries(entries)
+        except OSError:
+            return [], []  # Git cannot look into it either.
+    prefix = directory + b"/" if directory else b""
+    return listing.list_files(prefix), listing.list_directories(prefix)

@@ -267,24 +267,34 @@ class Repository(Struct, frozen=True, kw_only=True):
 
     def find_ignore_rules(self, paths: Iterable[Path]) -> dict[Path, IgnoreRule]:
         """Return the deciding rule for each path that Git ignores."""
+        by_git_path = {self._get_git_paths(path)[0]: path for path in paths}
+        return {
+            by_git_path[git_path]: IgnoreRule(self.root / os.fsdecode(file), int(line), os.fsdecode(pattern))
+            for file, line, pattern, git_path in self._check_ignore(by_git_path)
+        }
+
+    def filter_ignored_untracked(self, git_paths: Collection[bytes]) -> set[bytes]:
+        """Like `filter_ignored`, for untracked repository paths. This saves a search of the index for each."""
+        return {git_path for *_, git_path in self._check_ignore(git_paths, "--no-index")}
+
+    def _check_ignore(self, git_paths: Collection[bytes], *options: str) -> list[tuple[bytes, bytes, bytes, bytes]]:
+        """Return the file, line and pattern of the deciding rule, and the path, for each path that Git ignores."""
+        if not git_paths:
+            return []
         # check-ignore does not support literal pathspecs. The "./" prefix prevents pathspec magic.
-        by_git_path = {b"./" + self._get_git_paths(path)[0]: path for path in paths}
-        if not by_git_path:
-            return {}
-        command = ("--no-literal-pathspecs", "check-ignore", "-z", "--stdin", "--verbose")
+        command = ("--no-literal-pathspecs", "check-ignore", "-z", "--stdin", "--verbose", *options)
         operation = "check for ignored files"
-        result = self.git.run(*command, operation=operation, stdin=b"\0".join([*by_git_path, b""]))
+        result = self.git.run(*command, operation=operation, stdin=b"".join(b"./%s\0" % path for path in git_paths))
         if result.exit_code not in _IGNORE_CODES:
             raise build_git_error(result, operation=operation, directory=self.git.directory)
 
         fields = result.stdout.split(b"\0")
-        rules = {}
-        for file, line, pattern, git_path in zip(fields[::4], fields[1::4], fields[2::4], fields[3::4], strict=False):
-            if not pattern.startswith(b"!"):  # Git also reports a rule that includes the path again.
-                rules[by_git_path[git_path]] = IgnoreRule(
-                    self.root / os.fsdecode(file), int(line), os.fsdecode(pattern)
-                )
-        return rules
+        matches = zip(fields[::4], fields[1::4], fields[2::4], fields[3::4], strict=False)
+        return [
+            (file, line, pattern, git_path.removeprefix(b"./"))
+            for file, line, pattern, git_path in matches
+            if not pattern.startswith(b"!")  # Git also reports a rule that includes the path again.
+        ]
 
     def exists_on_disk(self, path: bytes) -> bool:
         """Return whether a repository path exists and none of its parent directories is a symlink."""

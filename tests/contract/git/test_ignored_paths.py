@@ -14,8 +14,9 @@ from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.sharing import share_git_results
 from lockwarden.core.git.survey import DirectoryListing, survey_directory
 from lockwarden.core.system.spelling import fold_name
+from lockwarden.core.values.errors import GitError
 
-DIRECTORIES = ("a", "A", "é", "two words", ".hidden", "build", "node_modules")
+DIRECTORIES = ("a", "A", "é", "two words", ":(top)", "[a]*", ".hidden", "build", "node_modules")
 FILES = ("main.tf", "generated.tf", "debug.log", "keep.log", "line\nbreak", ".DS_Store")
 RULES = b"build/\nnode_modules\ngenerated.tf\n*.log\n!keep.log\n.DS_Store\n"
 
@@ -48,16 +49,11 @@ def add_files(work: WorkTree, chance: random.Random, count: int) -> list[Path]:
     return paths
 
 
-def list_files(work: WorkTree, paths: set[str]) -> set[str]:
-    """Replace each directory with the files and symlinks in it."""
-    files = set()
-    for path in (work.folder / name for name in paths):
-        members = path.rglob("*") if path.is_dir(follow_symlinks=False) else [path]
-        files.update(member for member in members if not member.is_dir(follow_symlinks=False))
-    return {str(file.relative_to(work.folder)) for file in files}
+def select_outermost(paths: set[str]) -> set[str]:
+    return {path for path in paths if paths.isdisjoint(map(str, Path(path).parents))}
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", range(20))
 def test_generated_layout_has_the_files_that_git_ignores(work: WorkTree, list_ignored, seed: int) -> None:
     chance = random.Random(seed)
     tracked = add_files(work, chance, 15)
@@ -66,15 +62,28 @@ def test_generated_layout_has_the_files_that_git_ignores(work: WorkTree, list_ig
         path.unlink()
     add_files(work, chance, 80)
 
-    expected = set(work.git("ls-files", "-z", "--others", "--ignored", "--exclude-standard").split("\0")[:-1])
+    for _ in range(30):
+        work.folder.joinpath(*chance.choices(DIRECTORIES, k=chance.randint(1, 4))).mkdir(parents=True, exist_ok=True)
+
+    listed = work.git("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
+    expected = select_outermost({path.removesuffix("/") for path in listed.split("\0")[:-1]})
     assert expected
-    assert list_files(work, list_ignored()) == expected
+    assert select_outermost(list_ignored()) == expected
 
 
 def test_directory_stands_for_everything_in_it(work: WorkTree, list_ignored) -> None:
     for name in ("prod/main.tf", "prod/build/deep/a.tf", "prod/build/b.tf", "logs/deep/debug.log"):
         work.write(name, b"")
-    assert list_ignored() == {"prod/build", "logs"}
+    assert list_ignored() == {"prod/build", "logs", "logs/deep", "logs/deep/debug.log"}
+
+
+def test_failure_of_git_is_an_error(work: WorkTree) -> None:
+    (work.folder / "build").mkdir()
+    paths = ChangedPaths(work.repository(), [])
+    assert not paths.names
+    work.write(".git/config", b"damaged [")
+    with pytest.raises(GitError):
+        assert paths.ignored
 
 
 def test_ignored_path_can_replace_a_tracked_one_of_the_other_kind(work: WorkTree, list_ignored) -> None:
@@ -85,15 +94,19 @@ def test_ignored_path_can_replace_a_tracked_one_of_the_other_kind(work: WorkTree
     work.write("code/generated.tf", b"")
     shutil.rmtree(work.folder / "debug.log")
     work.write("debug.log", b"")
-    assert list_ignored() == {"code", "debug.log"}
+    assert select_outermost(list_ignored()) == {"code", "debug.log"}
 
 
-def test_directory_without_files_is_not_ignored(work: WorkTree, list_ignored) -> None:
+def test_empty_directory_is_ignored_only_by_a_rule(work: WorkTree, list_ignored) -> None:
     """Otherwise every change would affect a root in which an empty `tests` is left."""
     work.write("prod/main.tf", b"")
     work.commit()
-    (work.folder / "prod/tests/unit").mkdir(parents=True)
-    assert list_ignored() == set()
+    (work.folder / "prod/tests/fixtures").mkdir(parents=True)
+    (work.folder / "prod/build").mkdir()
+    assert list_ignored() == {"prod/build"}
+
+    work.write("prod/tests/.DS_Store", b"")
+    assert list_ignored() == {"prod/build", "prod/tests/.DS_Store"}
 
 
 def test_symlink_counts_as_a_file_wherever_it_leads(work: WorkTree, list_ignored) -> None:
@@ -112,8 +125,9 @@ def test_listing_notes_a_symlink_in_any_position(tmp_path: Path) -> None:
     assert DirectoryListing.from_entries(reversed(entries)).has_symlink
 
 
-def test_unreadable_directory_may_have_files(work: WorkTree, list_ignored, monkeypatch) -> None:
+def test_unreadable_directory_is_ignored_by_its_rule(work: WorkTree, list_ignored, monkeypatch) -> None:
     (work.folder / "build").mkdir()
+    (work.folder / "other-build").mkdir()
     scandir = os.scandir
 
     def refuse_build(path):
