@@ -1,14 +1,9 @@
-"""Find the paths that Git ignores, among those on disk that it does not list.
+"""Find the paths that Git ignores, without walking the working tree again if the run's survey has walked it."""
 
-`git ls-files --others --ignored --directory` would walk the whole working tree again, which the run's survey has often
-done already.
-"""
-
-import os
 from collections.abc import Container, Sequence
 
 from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.survey import DirectoryListing, get_surveyed_directories
+from lockwarden.core.git.survey import get_surveyed_directories
 
 
 def list_ignored_paths(
@@ -19,6 +14,10 @@ def list_ignored_paths(
     `files` are the paths that Git tracks or would track, and `directories` are all those above them.
     `nested` are the submodules and clones, whose files belong to another repository.
     """
+    if not get_surveyed_directories(repository.root):
+        return _ask_git(repository)  # Git walks faster than Python.
+
+    # A path on disk that Git does not list is ignored, unless it is a directory.
     spell = repository.spelling.spell  # On macOS, the disk's `app` can be Git's `App`.
     unlisted_files: list[bytes] = []
     unlisted_directories = []
@@ -33,6 +32,12 @@ def list_ignored_paths(
             elif path not in nested and spell(path) not in nested:
                 unlisted_directories.append(path)
     return {*unlisted_files, *_search_unlisted(repository, unlisted_directories)}
+
+
+def _ask_git(repository: Repository) -> set[bytes]:
+    arguments = ("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
+    listing = repository.git.check_output(*arguments, operation="list the ignored files")
+    return {record.removesuffix(b"/") for record in listing.split(b"\0")[:-1]}
 
 
 def _search_unlisted(repository: Repository, directories: Sequence[bytes]) -> set[bytes]:
@@ -62,10 +67,6 @@ def _list_children(repository: Repository, directory: bytes) -> tuple[list[bytes
     """Return the repository paths of the directory's files, and those of its directories."""
     listing = get_surveyed_directories(repository.root).get(directory)
     if listing is None:
-        try:
-            with os.scandir(repository.root_prefix + os.fsdecode(directory)) as entries:
-                listing = DirectoryListing.from_entries(entries)
-        except OSError:
-            return [], []  # Git cannot look into it either.
+        return [], []  # Git cannot look into an unreadable directory either.
     prefix = directory + b"/" if directory else b""
     return listing.list_files(prefix), listing.list_directories(prefix)

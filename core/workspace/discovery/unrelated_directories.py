@@ -2,6 +2,8 @@
 
 The hook and `--affected-only` need the lists of tracked, untracked and ignored paths anyway, and together they name
 every file. This only shortens the search for roots. A root can still read any file in such a directory.
+
+Git omits an ignored directory or a clone that has replaced a tracked file. That directory is in no commit.
 """
 
 import os

@@ -1,4 +1,4 @@
-"""The ignored paths that are derived from the disk are those that Git itself reports."""
+"""The ignored paths that are derived from a survey are those that Git itself reports."""
 
 import errno
 import os
@@ -21,14 +21,13 @@ FILES = ("main.tf", "generated.tf", "debug.log", "keep.log", "line\nbreak", ".DS
 RULES = b"build/\nnode_modules\ngenerated.tf\n*.log\n!keep.log\n.DS_Store\n"
 
 
-@pytest.fixture(params=["after a survey", "without a survey"])
-def list_ignored(request: pytest.FixtureRequest, work: WorkTree):
+@pytest.fixture
+def list_ignored(work: WorkTree):
     work.write(".gitignore", RULES)
 
     def list_ignored() -> set[str]:
         with share_git_results():
-            if request.param == "after a survey":
-                survey_directory(work.folder)
+            survey_directory(work.folder)
             repository = work.repository()
             return {path.removeprefix(repository.root_prefix) for path in ChangedPaths(repository, []).ignored}
 
@@ -79,11 +78,13 @@ def test_directory_stands_for_everything_in_it(work: WorkTree, list_ignored) -> 
 
 def test_failure_of_git_is_an_error(work: WorkTree) -> None:
     (work.folder / "build").mkdir()
-    paths = ChangedPaths(work.repository(), [])
-    assert not paths.names
-    work.write(".git/config", b"damaged [")
-    with pytest.raises(GitError):
-        assert paths.ignored
+    with share_git_results():
+        survey_directory(work.folder)
+        paths = ChangedPaths(work.repository(), [])
+        assert not paths.names
+        work.write(".git/config", b"damaged [")
+        with pytest.raises(GitError):
+            assert paths.ignored
 
 
 def test_ignored_path_can_replace_a_tracked_one_of_the_other_kind(work: WorkTree, list_ignored) -> None:

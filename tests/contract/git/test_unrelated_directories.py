@@ -59,7 +59,7 @@ def apply_event(event: str, place: Path, name: str, library: WorkTree, chance: r
             (place / name).symlink_to("code")
         case "directory symlink":
             (place / "link").symlink_to(library.folder)
-        case "file to directory":
+        case "file to directory" if "build" not in place.parts:
             (place / "code").unlink()
             touch(place / "code" / name)
         case "moved":
@@ -106,20 +106,6 @@ def test_application_is_skipped_beside_and_inside_a_root(work: WorkTree) -> None
         work.write(name, b"")
     work.commit()
     assert open_hook_reads(work).unrelated_directories == {str(Path.cwd() / name) for name in ("web", "infra/lambda")}
-
-
-@pytest.mark.parametrize("is_clone", [False, True])
-def test_root_is_found_in_a_directory_that_replaced_a_tracked_file(work: WorkTree, is_clone: bool) -> None:
-    work.write("app/build", b"")
-    work.write("app/vendor", b"")
-    work.commit()
-    root = Path.cwd() / ("app/vendor" if is_clone else "app/build")
-    root.unlink()
-    touch(root / ".terraform.lock.hcl")
-    if is_clone:
-        work.git("init", "--quiet", str(root))
-    _, lock_files = search(work, open_hook_reads(work))
-    assert [found.path.absolute().parent for found in lock_files] == [root]
 
 
 def test_nothing_is_skipped_if_git_fails(work: WorkTree) -> None:

@@ -173,8 +173,8 @@ def test_hook_surveys_the_repository_once(project: Project, names: tuple[str, ..
     ):
         team.run("check", "--names-follow", "--base=HEAD", "--", *names)
     assert project.list_downloads()
-    assert count_names(listings)["web"] == 1, "for ignored files"
-    assert count_names(listings)["live"] == 4, "also for lock files, for roots, and for the units' include"
+    assert count_names(listings)["web"] == 0
+    assert count_names(listings)["live"] == 3, "for lock files, for roots, and for the units' include"
     assert count_names(evaluations)["unit3"] == 1
     assert count_names(comparisons)["en.json"] == 1
     assert max(Counter(call.args for call in selections.call_args_list).values()) == 1
