@@ -149,14 +149,16 @@ def test_deleted_directory_and_nested_clone_are_not_ignored(work: WorkTree, home
     assert list_ignored() == set()
 
 
-@pytest.mark.parametrize("name", ["prod", "prod/main.tf"])
+@pytest.mark.parametrize("name", ["prod", "prod/main.tf", "library"])
 def test_tracked_path_with_another_spelling_on_disk_is_not_ignored(
     work: WorkTree, list_ignored, monkeypatch, name: str
 ) -> None:
     """The case-insensitive disk is simulated, so a rule must keep Git from listing the new spelling."""
     work.write("prod/main.tf", b"")
-    work.write(".gitignore", b"PROD\nMAIN.TF\n")
+    work.write(".gitignore", b"PROD\nMAIN.TF\nLIBRARY\n")
     work.git("-c", "core.ignoreCase=false", "add", ".")
+    work.git("update-index", "--add", "--cacheinfo", f"160000,{'1' * 40},library")
+    (work.folder / "library").mkdir()
     path = work.folder / name
     path.rename(path.with_name(path.name.upper()))
     monkeypatch.setattr(git_spelling, "is_same_entry", lambda first, second: fold_name(first) == fold_name(second))

@@ -1,5 +1,6 @@
 """Run the action's install step with the real pinned dependencies."""
 
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -30,3 +31,19 @@ def test_installation_is_complete_and_passes_pip_check(project: Project, tmp_pat
     command = [sys.executable, "-I", "-m", "pip", "--python", temporary / "lockwarden", "check"]
     result = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=300)
     assert result.returncode == 0, result.stdout + result.stderr
+
+
+def test_old_python_is_rejected_before_anything_is_installed(tmp_path: Path) -> None:
+    """Otherwise the check would end with a SyntaxError and exit 1, which means findings."""
+    old_python = tmp_path / "python"
+    pretend = "import sys; sys.version_info = (3, 13, 9); exec(sys.argv[-1])"
+    old_python.write_text(f'#!/bin/sh\nexec {shlex.join([sys.executable, "-c", pretend])} "$@"\n')
+    old_python.chmod(0o755)
+    runner = Runner(action=ROOT, checkout=tmp_path, temporary=tmp_path, environment={})
+
+    context = runner.build_context() | {"steps.python.outputs.python-path": str(old_python)}
+    result = runner.run_in_context(INSTALL_STEP, context)
+
+    assert result.returncode == 2
+    assert "python-version" in result.stdout
+    assert not (tmp_path / "lockwarden").exists()
