@@ -126,9 +126,19 @@ class Driver:
         await self.until(is_shown)
 
     async def settle(self) -> None:
-        """Wait until all workers have finished and no messages are pending."""
+        """Wait until all workers have finished and no messages are pending.
+
+        A worker's last message can start another worker, as when a form closes and its preview is computed.
+        """
         await self.handled()
-        await self.until(lambda: all(worker.is_finished for worker in self.app.workers))
+        while True:
+            await self.until(lambda: not self._has_running_worker)
+            if not self._has_running_worker:
+                return
+
+    @property
+    def _has_running_worker(self) -> bool:
+        return not all(worker.is_finished for worker in self.app.workers)
 
     async def until_held(self, audit: PreparedAudit) -> None:
         """Wait until the audit is paused at its gate and the app has processed its events."""
