@@ -19,11 +19,16 @@ from lockwarden.core.workspace.discovery.lock_files import attach_context, load_
 _UNMET_REQUIREMENTS: Final = frozenset({ProblemCode.VERSION_NOT_ALLOWED, ProblemCode.PROVIDER_NOT_LOCKED})
 
 
-def check_skipped_roots(names: Sequence[str], survey: Survey, finder: ContextFinder) -> Iterator[FileResult]:
-    """Yield the warnings of the roots in which the commit edits something other than the requirements."""
-    named = set(names)
+def check_skipped_roots(
+    names: Sequence[str], selected: Sequence[str], survey: Survey, finder: ContextFinder
+) -> Iterator[FileResult]:
+    """Yield the warnings of the roots in which the commit edits something other than the requirements.
+
+    `selected` are the paths that the hook works on.
+    """
+    handled = {*names, *selected}
     for path in filter_in_scope(iter_tracked(survey.tree), names):
-        if path in named or not survey.affected.affects_lock_file(Path(path)):
+        if path in handled or not survey.affected.affects_lock_file(Path(path)):
             continue
         if may_need_repair(path, survey.affected, finder):
             continue  # The hook checks this root in full.

@@ -2,9 +2,11 @@
 
 import os
 from collections.abc import Mapping
+from functools import partial
 from pathlib import Path
 
 from lockwarden.core.git.repository import Repository
+from lockwarden.core.git.sharing import compute_once_per_run
 from lockwarden.core.tfconfig.module_tree.module_files import ModuleCache
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.terragrunt_model.placements import Placement
@@ -19,6 +21,7 @@ class CommittedRoots:
     def __init__(self, model: RepositoryModel, environ: Mapping[str, str] | None) -> None:
         self._model = model
         self._environ = environ
+        self._environ_key = None if environ is None else frozenset(environ.items())
         self._modules: dict[str, ModuleCache] = {}
         self._roots: dict[tuple[Path, Client, str, frozenset[str]], ConfigurationRequirements] = {}
 
@@ -32,16 +35,15 @@ class CommittedRoots:
         key = root, client, commit, variables
         if key in self._roots:
             return self._roots[key]
-        directory = _to_git_path(root, repository)
+        git, directory = repository.git, _to_git_path(root, repository)
         cache = self._modules.setdefault(commit, {})
+        read_copy = partial(read_committed_requirements, git, commit, directory, client, cache, self._environ)
         copies = []
         for placement in self._model.list_placements(root):
             committed = _place_in_commit(placement, repository)
-            copies.append(
-                read_committed_requirements(
-                    repository.git, commit, directory, client, cache, self._environ, committed, variables
-                )
-            )
+            # A commit never changes, so the steps of a run share each copy. Its placement comes from the working tree.
+            copy_key = read_committed_requirements, key, committed, self._environ_key
+            copies.append(compute_once_per_run(git.directory, copy_key, partial(read_copy, committed, variables)))
         self._roots[key] = self._model.merge_copies(root, copies)
         return self._roots[key]
 
