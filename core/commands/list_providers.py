@@ -26,6 +26,7 @@ from lockwarden.core.review.listing.model import (
     UnreadableLockFile,
 )
 from lockwarden.core.review.listing.search import Search
+from lockwarden.core.system.shared_reads import SharedReads
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.discovery.lock_files import load_lock_file
@@ -47,7 +48,7 @@ async def list_providers(
     Raises InputError for an unusable policy, and ToolError if gpg is missing.
     """
     # 1. Read the lock files and their configurations as `fix` does.
-    finder = create_checking_loader(options, runtime, fetches_by_default=True)
+    finder = create_checking_loader(options, runtime, fetches_by_default=True, reads=SharedReads())
     checker = finder.configurations
     assert checker is not None  # noqa: S101 - `list` always reads the configuration
     load = partial(load_targets, paths, finder, recursive=recursive, is_selected=lambda _: True)

@@ -7,6 +7,9 @@ from contract.git.repositories import Home, WorkTree
 from lockwarden.core.git.listing import list_tracked_paths
 from lockwarden.core.git.repository import Repository, open_repository
 from lockwarden.core.git.sharing import MAX_SHARED_REPOSITORIES, share_git_results
+from lockwarden.core.values import Client
+from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots
+from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 
 def list_index(repository: Repository) -> list[bytes]:
@@ -46,6 +49,30 @@ def test_temporary_index_of_a_commit_has_its_own_listing(work: WorkTree) -> None
     with share_git_results():
         assert list_index(work.repository()) == [b"b"]
         assert list_index(open_repository(work.folder, work.environ | {"GIT_INDEX_FILE": str(index)})) == [b"a"]
+
+
+def render_backend(host: str) -> bytes:
+    return f'terraform {{\n  cloud {{\n    hostname = "{host}"\n  }}\n}}\n'.encode()
+
+
+def test_steps_share_a_committed_root_only_for_the_same_commit_client_and_environment(work: WorkTree) -> None:
+    work.write("app/main.tf", b"terraform {\n  cloud {}\n}\n")
+    work.write("other/main.tf", render_backend("other.test"))
+    first = work.commit()
+    work.write("app/main.tf", render_backend("terraform.test"))
+    work.write("app/main.tofu", render_backend("tofu.test"))
+    second = work.commit()
+
+    def read_host(root: str, commit: str, client: Client = Client.TERRAFORM, default: str = "one.test") -> str:
+        step = CommittedRoots(RepositoryModel({}, None), {"TF_CLOUD_HOSTNAME": default})
+        return step.read(work.folder / root, client, work.repository(), commit).backend_host
+
+    with share_git_results():
+        assert read_host("app", first) == "one.test"
+        assert read_host("app", first, default="two.test") == "two.test"
+        assert read_host("other", first) == "other.test"
+        assert read_host("app", second) == "terraform.test"
+        assert read_host("app", second, Client.OPENTOFU) == "tofu.test"
 
 
 def test_only_a_few_repositories_are_kept_in_memory(home: Home) -> None:

@@ -95,6 +95,10 @@ def prepare_command(team: Team, command: str) -> Callable[[], object]:
         team.project.write({"modules/app/main.tf": require_widget("1.1.0")})
         team.git("add", ".")
         return lambda: team.run("fix", "--names-follow", "--", expected=1)
+    if command == "hook after a bump":
+        team.project.write({"modules/app/main.tf": require_widget("1.1.0")})
+        team.git("add", ".")
+        return lambda: team.run_hook(expected=1)
     if command == "resolve":
         team.git("branch", "other")
         lock_all(team, "new")
@@ -112,6 +116,9 @@ def prepare_command(team: Team, command: str) -> Callable[[], object]:
         unlock_units(team)
         team.merge()
         return lambda: team.run("check", "-r")
+    if command == "check after deleting lock files":
+        unlock_units(team)
+        return lambda: team.run("check", "-r", "--base=HEAD", expected=1)
     lock_all(team, "new")
     team.project.write(sign_approvals(100))
     team.git("add", ".")
@@ -201,6 +208,43 @@ def test_module_blocks_are_read_once_however_many_call_paths_lead_there(project:
     assert descriptions.call_count == 2 * depth
     assert directories.call_count <= depth * depth
     assert sum("../m" in str(call.args[0]) for call in paths.call_args_list) < call_paths
+
+
+@pytest.mark.parametrize("command", ["hook after a bump", "fix hook"])
+def test_hook_reads_each_committed_root_once(project: Project, command: str) -> None:
+    project.publish("old", "new", "newest")
+    run = prepare_command(create_repository(project, 2), command)
+    with spy_on("lockwarden.core.workspace.baseline.committed_roots.read_committed_requirements") as readings:
+        run()
+    by_root_and_client = Counter(call.args[2:4] for call in readings.call_args_list)
+    assert set(by_root_and_client.values()) == {1}
+
+
+@pytest.mark.parametrize("command", ["hook after a bump", "fix hook"])
+def test_hook_selects_each_root_once(project: Project, command: str) -> None:
+    target = "lockwarden.core.commands.hooks.root_selection._has_new_requirements"
+    assert count_at_two_sizes(project, command, target) == [4, 10]
+
+
+def test_repository_of_a_lock_file_is_looked_up_once(project: Project) -> None:
+    small, large = count_at_two_sizes(project, "upgrade", "lockwarden.core.workspace.repositories._find_apparent_root")
+    assert 0 < large - small <= 6
+
+
+def test_base_is_listed_once_however_many_lock_files_are_deleted(project: Project) -> None:
+    target = "lockwarden.core.workspace.baseline.module_callers.list_commit_files"
+    assert count_at_two_sizes(project, "check after deleting lock files", target) == [1, 1]
+
+
+def test_list_does_not_search_the_parent_of_each_unit_again(project: Project) -> None:
+    project.publish("old", "new", "newest")
+    counts = []
+    for size in (2, 5):
+        run = prepare_command(create_repository(project, size), "list")
+        with spy_on("os.scandir") as listings:
+            run()
+        counts.append(count_names(listings)["live"])
+    assert 0 < counts[0] == counts[1]
 
 
 def test_hook_follows_a_unit_into_a_directory_that_it_does_not_search(project: Project) -> None:
