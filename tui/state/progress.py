@@ -48,6 +48,8 @@ class ProviderProgress(Struct, frozen=True, kw_only=True):
     packages: int = 0
     """The number of packages processed, including failures."""
     done: bool = False
+    is_cancelled: bool = False
+    """Whether the audit ended first, so that the release has only a partial result."""
     partial_audits: tuple[ProviderPartlyAudited, ...] = ()
     """The latest result for each group of lock files. The groups have different sources."""
 
@@ -89,6 +91,10 @@ class Progress(Struct, frozen=True, kw_only=True):
         """The number of providers whose audit has finished."""
         return sum(state.done for state in self.states.values())
 
+    @property
+    def has_cancelled_release(self) -> bool:
+        return any(state.is_cancelled for state in self.states.values())
+
     def get_provider(self, address: ProviderAddress) -> ProviderProgress:
         return self.states.get(address, WAITING)
 
@@ -119,8 +125,14 @@ def advance_provider(before: ProviderProgress, event: ReleaseEvent) -> ProviderP
                 return after
             return replace(after, activity="waiting to download its packages")
         case ProviderAudited():
-            others = _list_other_groups(before, event)
-            return ProviderProgress(activity="", packages=before.packages, done=True, partial_audits=others)
+            return ProviderProgress(
+                activity="",
+                packages=before.packages,
+                done=True,
+                # Each group of lock files reports its own result for the release.
+                is_cancelled=before.is_cancelled or event.is_cancelled,
+                partial_audits=_list_other_groups(before, event),
+            )
         case _:
             assert_never(event)
 

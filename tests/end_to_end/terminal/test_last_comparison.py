@@ -5,7 +5,7 @@ from contextlib import chdir
 
 import pytest
 from end_to_end.support.commands.write_gate import PROD, REPLACED, prepare
-from end_to_end.support.repositories.fix_project import Project
+from end_to_end.support.repositories.fix_project import Project, require_widget
 from end_to_end.support.tui.tui_state import audit_in_tui_state
 from fakes.driver import PATIENCE, Driver, drive
 from msgspec.structs import replace
@@ -143,6 +143,30 @@ def test_failure_ends_once_a_reload_has_compared_the_hashes(project: Project, co
         await d.press("q")
 
     assert review_upgrade(project, "agrees", scenario)[0] == 0
+
+
+def test_reload_does_not_finish_an_audit_that_was_cancelled_during_a_download(project: Project, monkeypatch):
+    is_downloading = asyncio.Event()
+
+    async def never_finish(_, packages):
+        if list(packages):
+            is_downloading.set()
+            await asyncio.Event().wait()
+
+    monkeypatch.setattr("lockwarden.core.audit.scheduling.opened_sources.OpenedSources.check", never_finish)
+
+    async def scenario(d: Driver):
+        await d.until(is_downloading.is_set)
+        await d.press("escape")
+        await d.settle()
+        project.write({"prod/main.tf": "# A note\n" + require_widget()})
+        await d.app.loader.poll()
+        await d.settle()
+        assert (d.app.files.reload_count, d.app.files.uncompared) == (1, frozenset())
+        assert d.phase() is Phase.CANCELLED
+        await d.press("q")
+
+    assert review_upgrade(project, "agrees", scenario, settled=False)[0] == 3
 
 
 def test_failed_advice_does_not_matter_without_added_hashes(project: Project, comparison):
