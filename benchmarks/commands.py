@@ -90,6 +90,10 @@ class Repository:
             path = root / "versions.tf"
             path.write_text(path.read_text("utf-8").replace("~> 1.0", self.newest[0].version, 1), "utf-8")
 
+    def stage_raised_constraints(self) -> None:
+        self.raise_constraints()
+        self._run_shell("git add .")
+
     def verify(self, releases: Sequence[Release], platforms: Sequence[str] = _LOCKED) -> None:
         for root in self.roots:
             verify_lock_file(root, releases, platforms)
@@ -146,6 +150,7 @@ def list_commands(runner: Runner, repository: Repository) -> list[Command]:
     write_package(archive, 1000)
     affected = "check", "-r", "--affected-only"
     hook = "check", "--names-follow", "--base=HEAD", "--", f"{repository.roots[0].name}/.terraform.lock.hcl"
+    fix_hook = "fix", "--names-follow", "--", *(f"{root.name}/versions.tf" for root in repository.roots)
     has_upgrade = partial(repository.verify, repository.upgraded)
     return [
         Command(_CHECK, ["check", "-r"]),
@@ -169,6 +174,12 @@ def list_commands(runner: Runner, repository: Repository) -> list[Command]:
         Command("`approve`", ["approve", f"{first.address}={first.version}", str(archive), "--reason=Patched"]),
         Command("`fix`, nothing to repair", ["fix", "-r"]),
         Command("`fix` after a bump", ["fix", "-r"], prepare=repository.raise_constraints, verify=has_upgrade),
+        Command(
+            "The fix hook, a bump in every root",
+            fix_hook,
+            prepare=repository.stage_raised_constraints,
+            verify=has_upgrade,
+        ),
         Command("`upgrade` of one provider", ["upgrade", first.address, "-r"], verify=has_upgrade),
         Command("`upgrade --all`", ["upgrade", "--all", "-r"], verify=partial(repository.verify, repository.newest)),
         Command("`lock`, nothing to add", ["lock", "-r"]),
