@@ -100,3 +100,11 @@ def test_incremental_fold_equals_batch_fold() -> None:
         progress = fold(progress, [event])
 
     assert progress == fold(Progress(), events)
+
+
+def test_one_cancelled_result_marks_the_audit_whatever_else_has_finished() -> None:
+    cancelled = ProviderAudited(audit=AUDITED.audit, is_cancelled=True)
+    assert not fold(STARTED, [AUDITED]).has_cancelled_release
+    assert fold(STARTED, [cancelled]).has_cancelled_release
+    # Another group of lock files reports the same release.
+    assert fold(STARTED, [cancelled, AUDITED]).has_cancelled_release
