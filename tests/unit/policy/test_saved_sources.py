@@ -9,6 +9,7 @@ from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.policy.edit import with_sources
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.policy.read import read_policy
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import PolicyError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
@@ -55,3 +56,10 @@ def test_trusting_a_mirror_adds_no_source() -> None:
 def test_invalid_block_is_rejected(setting: str) -> None:
     with pytest.raises(PolicyError):
         parse(f'sources {{\nproviders = ["*/*"]\n{setting}\n}}'.encode())
+
+
+def test_stored_policy_without_the_origin_opens() -> None:
+    data = (Path(__file__).parents[2] / "data/policies/0.19.0-without-origin.hcl").read_bytes()
+    policy = read_policy(data, path="policy.hcl", folder=Path())
+    assert policy.spares_origin(ProviderAddress.parse("registry.terraform.io/hashicorp/aws"))
+    assert not policy.spares_origin(ProviderAddress.parse("registry.terraform.io/acme/widget"))

@@ -1,0 +1,4 @@
+sources {
+  providers   = ["registry.terraform.io/hashicorp/*"]
+  with_origin = false
+}
