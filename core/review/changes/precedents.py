@@ -30,6 +30,8 @@ class Precedents(Struct, frozen=True, kw_only=True):
     """The entry that was locked before those of the base. It vouches only if none of them can."""
     is_history_cut: bool = False
     """Whether the clone is shallow, so that `restored` and `stand_in` may be missing."""
+    has_unread_roots: bool = False
+    """Whether a partial clone lacks some of the base's lock files, so that `others` may be incomplete."""
     audits: tuple[Audit, ...] = ()
 
     @property

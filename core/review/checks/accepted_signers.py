@@ -35,6 +35,8 @@ from lockwarden.core.values.remedies import LockVersion, PinKey
 
 _MAX_NAMED_VERSIONS: Final = 3
 _IGNORE_HINT: Final = "add an `ignore` block for `change-new-signer` and this provider, and merge the policy first"
+_UNREAD_ROOTS: Final = "this partial clone lacks the lock files that show which keys the repository has accepted"
+_FETCH_HINT: Final = "run `git fetch --refetch --no-filter`, or clone without `--filter`"
 
 
 def judge_signer(new: Audit, precedents: Precedents, context: ReviewContext) -> Change | None:
@@ -166,6 +168,10 @@ class _Judge:
         if outage := self._find_outage(f"ask the publisher whether it was signed. If not, {_IGNORE_HINT}"):
             reason, hint = outage
             return _report_gap(f"the new version has no accepted signature, but {reason}", hint)
+
+        # 4. So may a release in a root that could not be read. A root that had no signature either loses nothing.
+        if self._precedents.has_unread_roots and self._own is None:
+            return _report_gap(f"the new version has no accepted signature, but {_UNREAD_ROOTS}", _FETCH_HINT)
         return None
 
     # What the repository has accepted
@@ -236,6 +242,8 @@ class _Judge:
         if precedents.is_history_cut and (may_be_revert or may_have_stand_in):
             reason = "this shallow clone lacks the history that shows whether the repository has accepted that key"
             return reason, "run `git fetch --unshallow`. In CI, check out the full history"
+        if precedents.has_unread_roots:
+            return _UNREAD_ROOTS, _FETCH_HINT
         return None
 
     def _judge_despite_gap(self, reason: str, hint: str) -> Change | None:

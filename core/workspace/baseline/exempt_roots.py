@@ -8,7 +8,8 @@ from typing import Self
 
 from msgspec import Struct
 
-from lockwarden.core.git.listing import list_commit_files
+from lockwarden.core.git.executable import Git
+from lockwarden.core.git.listing import list_commit_files, list_unfetched_objects
 from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.objects import read_all_small_blobs
 from lockwarden.core.policy.model import POLICY_FILE_NAME, IgnoreRule, Policy
@@ -58,6 +59,12 @@ class ExemptRoots(Struct, frozen=True, kw_only=True):
         return any(rule.covers_path(path) for rule in (*self.own_rules, *nearest))
 
 
+def list_unfetched_policies(git: Git, commit: str) -> list[bytes]:
+    """Return the paths of the commit's policies that a partial clone has not fetched. Raises GitError."""
+    unfetched = list_unfetched_objects(git, commit)
+    return [file.path for file in list_commit_files(git, commit, _is_policy) if file.id in unfetched]
+
+
 def _read_ignores(baseline: Baseline, commit: str) -> IgnoresByDirectory:
     git, top = baseline.repository.git, baseline.repository.root
     files = [file for file in list_commit_files(git, commit, _is_policy) if file.kind is ObjectKind.FILE]
@@ -65,7 +72,8 @@ def _read_ignores(baseline: Baseline, commit: str) -> IgnoresByDirectory:
     # Without a nested policy, every root has the policy in force.
     if all(path.parent == top for path in paths):
         return {}
-    blobs = read_all_small_blobs(git, list(paths.values()), operation="read the other roots' policies")
+    fetched = sorted(set(paths.values()) - list_unfetched_objects(git, commit))
+    blobs = read_all_small_blobs(git, fetched, operation="read the other roots' policies")
     ignores = {path.parent: _parse_ignores(blobs.get(id_, b""), path) for path, id_ in paths.items()}
     # Each new entry goes through the result, and most repositories exempt no root.
     return ignores if any(ignores.values()) else {}

@@ -11,20 +11,20 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.git.listing import list_commit_files
+from lockwarden.core.git.listing import ListedFile, list_commit_files, list_unfetched_objects
 from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.objects import read_all_small_blobs
 from lockwarden.core.git.revisions import is_shallow
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider, LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.policy.model import Policy
+from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.precedents import Precedents, identify_release, select_other_versions
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.errors import InvalidVersionError
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.workspace.baseline.baselines import Baseline, LockedReleases
-from lockwarden.core.workspace.baseline.exempt_roots import ExemptRoots
+from lockwarden.core.workspace.baseline.exempt_roots import ExemptRoots, list_unfetched_policies
 from lockwarden.core.workspace.baseline.history import HistoryCache, iter_earlier_versions
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
 
@@ -62,14 +62,17 @@ class PrecedentSearch(Struct, frozen=True, kw_only=True):
         same = [version for version in locked if own is not None and identify_release(own) == (entry.address, version)]
         nearest = select_other_versions(entry.version, locked.keys() - same, has_own_entry=own is not None)
         others = tuple(other for version in (*same, *nearest) for other in locked[version] if other != own)
+        # The tip is left out, because a partial clone lacks whatever the base has changed since the branch left it.
+        has_unread_roots = any(side.commit in self.baseline.incomplete_commits for side in self.sides)
         if own is None and not others:
-            return Precedents()
+            return Precedents(has_unread_roots=has_unread_roots)
         return Precedents(
             own=own,
             others=others,
             restored=self._find_restored(entry, own),
             stand_in=self._find_stand_in(own or locked[max(locked)][0]),
             is_history_cut=is_shallow(self.baseline.repository.git),
+            has_unread_roots=has_unread_roots,
         )
 
     def _select_sides(self, address: ProviderAddress) -> Iterator[BaseSide]:
@@ -144,9 +147,24 @@ def _build_entry(address: ProviderAddress, version: Version, hashes: Iterable[Ha
     return LockedProvider(address=address, version=version, constraints="", hashes=locked, line=0)
 
 
-def _read_locked_releases(baseline: Baseline, commit: str) -> LockedReleases:
+def _list_readable_lock_files(baseline: Baseline, commit: str) -> list[ListedFile]:
+    """Leave out what a partial clone has not fetched, and record that the commit is incomplete."""
     git = baseline.repository.git
     files = [file for file in list_commit_files(git, commit, is_lock_file) if file.kind is ObjectKind.FILE]
+    unfetched = list_unfetched_objects(git, commit)
+    if not unfetched:
+        return files
+    # A policy that cannot be read may let its roots lock any signer.
+    unknown_rules = tuple(path.removesuffix(POLICY_FILE_NAME.encode()) for path in list_unfetched_policies(git, commit))
+    readable = [file for file in files if file.id not in unfetched and not file.path.startswith(unknown_rules)]
+    if len(readable) < len(files):
+        baseline.incomplete_commits.add(commit)
+    return readable
+
+
+def _read_locked_releases(baseline: Baseline, commit: str) -> LockedReleases:
+    git = baseline.repository.git
+    files = _list_readable_lock_files(baseline, commit)
     blobs = read_all_small_blobs(git, [file.id for file in files], operation="read the other lock files")
     # A conflict that was committed by mistake has accepted neither side.
     entries = {id_: _ENTRY.findall(data) for id_, data in blobs.items() if _CONFLICT_MARKER not in data}

@@ -91,6 +91,9 @@ def judge(*arguments, **options):
         (precedents(release("1.0.0", OURS), is_history_cut=True), FAILS),
         (precedents(release("1.0.0", DELETED), is_history_cut=True), UNCHECKED),
         (precedents(release("1.0.0", DELETED), stand_in=release("0.9.0", OURS), is_history_cut=True), FAILS),
+        (precedents(has_unread_roots=True), UNCHECKED),
+        (precedents(release("1.0.0", OURS), has_unread_roots=True), UNCHECKED),
+        (precedents(release("1.0.0", THEIRS), has_unread_roots=True), None),
         (precedents(release("1.0.0", UNSIGNED)), (ChangeKind.SIGNER_UNKNOWN, Severity.WARNING)),
         (precedents(others=[release("1.0.0", MIRRORED)]), None),
         (Precedents(own=release("1.0.0", OURS)[0]), None),
@@ -109,6 +112,8 @@ def test_key_needs_an_intact_precedent(known: Precedents, expected) -> None:
         (precedents(others=[release("1.0.0", OURS)]), FAILS),
         (precedents(release("1.0.0", NOT_ASKED)), UNCHECKED),
         (precedents(release("1.0.0", OURS, WIDGET)), None),
+        (precedents(has_unread_roots=True), UNCHECKED),
+        (precedents(release("1.0.0", UNSIGNED), has_unread_roots=True), None),
     ],
 )
 def test_release_must_not_lack_a_signature_that_others_have(known: Precedents, expected) -> None:
