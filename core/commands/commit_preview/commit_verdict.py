@@ -1,4 +1,4 @@
-"""Answer "can I commit this?" as the commit hook would. The answer never decides the exit code."""
+"""Answer "can I commit this?" as the commit hook would."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import IntEnum, auto
@@ -63,6 +63,13 @@ class CommitVerdict(NamedTuple):
     def is_undecided(self) -> bool:
         """Whether the review has its own result, which does not predict the hook's."""
         return self.answer in {Answer.NO_POLICY, Answer.OTHER_SOURCES}
+
+    @property
+    def exit_code(self) -> ExitCode:
+        """Only a rejection fails. The other answers are about the order of the Git commands, or predict nothing."""
+        if self.answer is not Answer.REJECTED:
+            return ExitCode.OK
+        return ExitCode.INCOMPLETE if self.attention is Attention.INCOMPLETE else ExitCode.FINDINGS
 
 
 class ReviewedFile(NamedTuple):

@@ -1,7 +1,7 @@
 """Find what `check --base HEAD` would reject, in a review that has no base.
 
 Without a base, the working tree's policy and approvals apply. The commit hook uses those of HEAD, so a new pin or
-approval makes the review pass while the commit is still rejected. These concerns never decide an exit code.
+approval makes the review pass while the commit is still rejected.
 """
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence

@@ -132,7 +132,7 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """For the gate and the hints. It changes no verdict."""
 
     committed: ReviewContext | None = None
-    """The context that the commit hook would use. The TUI shows its result, which never decides the exit code."""
+    """The context that the commit hook would use. The TUI shows its result."""
 
     @property
     def policy(self) -> Policy:

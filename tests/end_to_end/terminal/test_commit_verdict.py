@@ -16,6 +16,7 @@ from end_to_end.support.repositories.fix_project import (
 )
 from end_to_end.support.repositories.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 from end_to_end.support.tui.tui_state import audit_in_tui_state, tui_without_screen
+from fakes.driver import Driver, drive
 from msgspec.structs import replace
 
 from lockwarden.core.commands.commit_preview.commit_verdict import Answer, CommitJudge, ReviewedFile
@@ -151,6 +152,20 @@ def test_verdict_is_the_hooks(two_roots: Team, change, verdict: str, hook: int) 
     assert ask(two_roots) == ask(two_roots, "--base=HEAD") == verdict
     two_roots.git("add", "--all")
     two_roots.run_hook(expected=hook)
+
+
+@pytest.mark.parametrize(("change", "expected"), [(upgrade, 0), (pin_and_upgrade, 0), (remove_zh, 1), (delete, 1)])
+def test_exit_code_is_that_of_a_plain_check(two_roots: Team, monkeypatch, change, expected: int) -> None:
+    async def press_quit(driver: Driver) -> None:
+        await driver.press("q")
+
+    # Only the terminal is replaced, so the exit code takes its real path.
+    monkeypatch.setattr("lockwarden.cli.interactive.review.is_interactive", lambda: True)
+    monkeypatch.setattr("lockwarden.tui.app.LockwardenApp.run_async", lambda app: app)
+    monkeypatch.setattr("lockwarden.cli.interactive.launch.run_interruptible", lambda app: drive(app, press_quit))
+    change(two_roots)
+    two_roots.run("check", expected=expected)
+    two_roots.run(expected=expected)
 
 
 def test_no_verdict_without_a_change_or_with_another_base(two_roots: Team) -> None:

@@ -10,6 +10,7 @@ from end_to_end.support.tui.hint_following import open_repository
 from fakes.driver import Driver, drive
 
 from lockwarden.cli.interactive import launch, review
+from lockwarden.tui.render.run_result import state_commit_verdict
 
 EXEMPT_FIELDS = {
     "edits": "only `fix` and `upgrade` report edits",
@@ -40,7 +41,7 @@ def compare_with_check(project: Project, tmp_path: Path, monkeypatch: pytest.Mon
     def run_app(options: launch.LaunchOptions) -> int:
         app = launch.build_app(options)
         drive(app, export)
-        launch._print_result(app)
+        launch._print_result(app, state_commit_verdict(app.files))
         return 0
 
     def run(*arguments: str | Path) -> str:

@@ -9,7 +9,7 @@ from end_to_end.support.tui.writers import LOCK_FILES, NO_SPACE, WRITERS, clean,
 from msgspec.structs import replace
 
 from lockwarden.cli.interactive.launch import _print_result
-from lockwarden.tui.render.run_result import conclude_session
+from lockwarden.tui.render.run_result import conclude_session, state_commit_verdict
 from lockwarden.tui.state.review_state import Tab
 
 
@@ -97,7 +97,7 @@ def test_only_a_file_with_a_remaining_write_is_listed_as_written(project, disk, 
     run = planted(project, "new")
     run(scenario)
     monkeypatch.chdir(project.directory)
-    _print_result(apps[0])
+    _print_result(apps[0], state_commit_verdict(apps[0].files))
     assert capsys.readouterr().out.splitlines()[:3] == [
         *(f"Wrote {path}" for path in sorted(LOCK_FILES)),
         f"Reverted {POLICY}",

@@ -64,8 +64,9 @@ def tui_without_screen() -> Iterator[None]:
 
     def run_app(options) -> int:
         files = audit_in_tui_state(build_app(options).setup)
-        sys.stdout.write(f"Header: {state_commit_verdict(files)[0]}\n")
-        return int(files.exit_code)
+        verdict = state_commit_verdict(files)
+        sys.stdout.write(f"Header: {verdict.text}\n")
+        return int(files.exit_code or verdict.exit_code)
 
     with patch.multiple("lockwarden.cli.interactive.review", is_interactive=lambda: True, run_app=run_app):
         yield
