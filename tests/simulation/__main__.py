@@ -15,7 +15,7 @@ from simulation.all_stories import STORIES
 from simulation.expected import EXPECTED_FAILURES
 from simulation.pull_requests import HABITS
 from simulation.runner import Outcome, run_seed, run_steps, shrink
-from simulation.setups import CHOICES
+from simulation.setups import CHOICES, JOBS
 from simulation.steps import EVENTS
 
 
@@ -53,7 +53,7 @@ def iter_row_names(outcome: Outcome) -> Iterator[str]:
 
 def tabulate_events(outcomes: Sequence[Outcome]) -> Iterator[str]:
     """Yield a row for each event, with a column for each part of a set-up."""
-    columns = [value for values in CHOICES.values() for value in values]
+    columns = [value for values in (*CHOICES.values(), JOBS) for value in values]
     counts = {column: Counter() for column in ("total", *columns)}
     for outcome in outcomes:
         for column in ("total", *astuple(outcome.setup)):
@@ -76,6 +76,9 @@ def summarize(outcomes: Sequence[Outcome]) -> Iterator[str]:
     total = sum(outcome.pull_requests for outcome in outcomes)
     real = sum(outcome.pull_requests for outcome in outcomes if outcome.has_real_client)
     yield f"Seeds {min(seeds)} to {max(seeds)}: {total} pull requests, {real} of them with a real client."
+    plain = sum(outcome.pull_requests for outcome in outcomes if outcome.setup.runs_plain_check)
+    decided = sum(outcome.plain_jobs for outcome in outcomes)
+    yield f"{plain} pull requests had a plain check as their job. It decided {decided} runs of that job."
     if sizes := [size for outcome in outcomes for size in outcome.report_sizes]:
         short = sum(lines <= 30 for lines, _ in sizes) / len(sizes)
         single = sum(commands <= 1 for _, commands in sizes) / len(sizes)

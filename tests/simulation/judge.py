@@ -32,6 +32,7 @@ A warning counts only if it names the root, and the provider or unread module th
    See `Team.run` and `engineer.run_command`.
 7. An honest change is left alone. An upgrade by the same signer, or a new root, gets no warning about a downgrade, a
    removal or a signer. No entry fails in a root that the change does not touch.
+   Except: a plain check fails such an entry if main fails too, or if the change edits the rules.
 8. A write does no harm. Without a person's decision, it never accepts a replacement for a locked package, and never
    breaks a working `init` without a warning. See `harm.py`.
 """
@@ -110,9 +111,11 @@ def judge_fix(team: Team, before: Tree, fix: Run) -> None:
 def judge_honest_change(team: Team, ci: Run) -> None:
     """Judge each of CI's alarms about a branch that is up to date, whether it passes or not."""
     tree = team.in_ci
+    # A plain check also applies the change's own rules, to every root.
+    applies_new_rules = ci.is_plain and tree.rules != team.main.rules
     for alert in ci.alerts:
         is_left_alone = tree.read_inputs(alert.root) == team.main.read_inputs(alert.root)
-        if alert.is_error and alert.entry and is_left_alone:
+        if alert.is_error and alert.entry and is_left_alone and not applies_new_rules:
             raise BrokenPromiseError(7, "a change is blamed for a root that it leaves alone", alert)
         if not _is_false_alarm(team, tree, alert):
             continue

@@ -205,7 +205,8 @@ class PullRequest:
         ci = self._team.run_ci()
         if self._repository.is_behind():
             return ci
-        judge_unchanged_entries(self._team, ci)
+        if not ci.is_plain:
+            judge_unchanged_entries(self._team, ci)
         if self._is_honest:
             judge_honest_change(self._team, ci)
         return ci

@@ -37,6 +37,8 @@ class Run:
     """From the JSON report, which only the judge reads."""
     verified: frozenset[tuple[str, str]] = frozenset()
     """The root and the address of each entry that the JSON report does not skip."""
+    is_plain: bool = False
+    """Whether a job ran `check` without options, which skips no entry."""
 
     @property
     def codes(self) -> set[str]:

@@ -98,6 +98,27 @@ class Repository:
         self.git("-C", str(self.ci_top), "checkout", "--force", "--detach", self._branches[-1])
         return Tree.read(self._setup, self.ci_top)
 
+    @contextmanager
+    def show_main_in_ci(self) -> Iterator[None]:
+        self.git("-C", str(self.ci_top), "checkout", "--force", "--detach", self.main)
+        try:
+            yield
+        finally:
+            self.check_out_in_ci()
+
+    @contextmanager
+    def run_job(self) -> Iterator[dict[str, str]]:
+        """Yield the variables of a pull request's job. CI's `origin` has main, whatever the engineer's remotes are."""
+        self.git("update-ref", "refs/remotes/origin/target", self.main)
+        try:
+            yield {
+                "CI": "true",
+                "CI_MERGE_REQUEST_TARGET_BRANCH_NAME": "target",
+                "CI_COMMIT_SHA": self.git("rev-parse", self._branches[-1]),
+            }
+        finally:
+            self.git("update-ref", "-d", "refs/remotes/origin/target")
+
     def is_behind(self) -> bool:
         return not self.contains("HEAD", self.main)
 

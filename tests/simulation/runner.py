@@ -24,6 +24,7 @@ class Outcome:
     steps: list[Step] = field(default_factory=list)
     """The steps that happened, with their choices. If a promise was broken, the last one did that."""
     pull_requests: int = 0
+    plain_jobs: int = 0
     given_up: Counter = field(default_factory=Counter)
     report_sizes: list[tuple[int, int]] = field(default_factory=list)
     """The number of lines and of distinct commands in each report on an honest change that failed."""
@@ -56,6 +57,7 @@ def run_steps(setup: SetUp, steps: Sequence[Step], *, uses_real_client: bool) ->
             if outcome.failure is None:
                 _take_step(team, step, outcome)
     outcome.pull_requests = team.pull_requests
+    outcome.plain_jobs = team.plain_jobs
     outcome.given_up = team.given_up
     for report in team.failed_reports:
         commands = set(re.findall(r"`((?:lockwarden|git)\b[^`]*)`", report.text))

@@ -17,6 +17,8 @@ CHOICES = {
     "layout": ("plain roots", "top is a root", "shared module", "Terragrunt units", "ignored clone", "remote module"),
     "git": ("origin/main", "fork of upstream", "develop ahead of main", "no remote"),
 }
+JOBS = ("the recipe", "plain check")
+"""A pull request's job runs the command of the CI recipes, or `check` without options."""
 _WEIGHTS = {"source": (4, 2, 2, 1, 1)}
 
 
@@ -28,6 +30,7 @@ class SetUp:
     policy: str = "no policy"
     layout: str = "plain roots"
     git: str = "origin/main"
+    job: str = "the recipe"
 
     def __str__(self) -> str:
         """Return the source code for a story."""
@@ -35,8 +38,12 @@ class SetUp:
         return "SetUp({})".format(", ".join(f'{name}="{getattr(self, name)}"' for name in changed))
 
     @classmethod
-    def choose(cls, rng: Random) -> SetUp:
-        return cls(**{name: rng.choices(values, _WEIGHTS.get(name))[0] for name, values in CHOICES.items()})
+    def choose(cls, rng: Random, *, job: str) -> SetUp:
+        return cls(job=job, **{name: rng.choices(values, _WEIGHTS.get(name))[0] for name, values in CHOICES.items()})
+
+    @property
+    def runs_plain_check(self) -> bool:
+        return self.job == "plain check"
 
     @property
     def has_mirror(self) -> bool:

@@ -99,7 +99,7 @@ def event(name: str, **settings) -> Callable:
 
 def plan(seed: int) -> tuple[SetUp, list[Step]]:
     rng = Random(seed)
-    setup = SetUp.choose(rng)
+    setup = SetUp.choose(rng, job="plain check" if seed % 2 == 0 else "the recipe")
     possible = [event for _, event in sorted(EVENTS.items()) if event.is_possible(setup)]
     chosen = rng.choices(possible, [event.weight for event in possible], k=STEP_COUNT)
     return setup, [Step(event.name, seed=rng.getrandbits(32)) for event in chosen]

@@ -54,6 +54,8 @@ class Team:
     root_names: set[str] = field(default_factory=set)
     """The names that new roots have had. None is used twice."""
     pull_requests: int = 0
+    plain_jobs: int = 0
+    """How many jobs a plain check has decided."""
     given_up: Counter = field(default_factory=Counter)
     """How often the engineer closed an honest pull request, by reason."""
     failed_reports: list[Run] = field(default_factory=list)
@@ -107,13 +109,27 @@ class Team:
     def run_ci(self, *, base: str = "", has_token: bool = True, reads_modules: bool = True) -> Run:
         """Check the branch's last commit against main, unless another base is given."""
         self.in_ci = self.repository.check_out_in_ci()
+        options = [] if reads_modules else ["--no-modules"]
+        token = _select_token(has_token)
+        if self.setup.runs_plain_check and not base:
+            with self.repository.run_job() as variables:
+                run = self._check_in_ci(*options, **variables, **token)
+            # An old fault fails every plain check. The team then takes the manual's advice, `--affected-only`.
+            if run.code == 0 or not self._is_main_failing():
+                self.plain_jobs += 1
+                return replace(run, is_plain=True)
+        recipe = ("--recursive", "--affected-only", "--base", base or self.repository.main)
+        return self._check_in_ci(*recipe, *options, **token)
+
+    def _is_main_failing(self) -> bool:
+        with self.repository.show_main_in_ci():
+            return self._check_in_ci("--fetch-modules").code != 0
+
+    def _check_in_ci(self, *options: str, **variables: str) -> Run:
         report = self.top.with_name("report.json")
         report.unlink(missing_ok=True)
-        arguments = ["--recursive", "--affected-only", "--base", base or self.repository.main, *self.options]
-        arguments.append("--report=json:../report.json")
-        if not reads_modules:
-            arguments.append("--no-modules")
-        run = self.run("check", *arguments, folder=self.repository.ci_top, has_cache=False, **_select_token(has_token))
+        arguments = (*options, *self.options, "--report=json:../report.json")
+        run = self.run("check", *arguments, folder=self.repository.ci_top, has_cache=False, **variables)
         if not report.exists():
             return run
         content = json.loads(report.read_text())
