@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import fields
 
 from lockwarden import api
-from lockwarden.core.values.hints import Action, Hint, encode_hint
+from lockwarden.core.values.hints import Action, Hint
 
 # Each function's positional parameters in their order, and its keyword-only ones.
 PARAMETERS = {
@@ -104,4 +104,4 @@ def test_error_derives_from_the_documented_base(name):
 def test_hint_of_an_error_can_be_encoded():
     error = api.InputError("no such key", hint=Hint("list the keys", Action.SHOW_FINGERPRINT))
 
-    assert msgspec.json.encode([error.message, error.hint], enc_hook=encode_hint) == b'["no such key","list the keys"]'
+    assert msgspec.json.encode([error.message, error.hint], enc_hook=str) == b'["no such key","list the keys"]'
