@@ -58,10 +58,12 @@ def load_modules(
     recursive: bool = False,
     is_selected: Callable[[Path], bool] = lambda _: True,
     keeps_to_directories: bool = False,
+    keeps_retired: bool = False,
 ) -> LoadedModules:
     """Load the root modules and their module locks for `check` and its hook.
 
     With `keeps_to_directories`, the directories among `paths` limit the search for the calls of deleted entries.
+    For `keeps_retired`, see `load_module_lock`.
     Blocks, but does not use the network. Raises InputError, ModuleLockError, GitError or ToolError.
     """
     search_roots = () if paths.lock_files is None or not recursive else paths.lock_files or (".",)
@@ -90,8 +92,9 @@ def load_modules(
                 path=str(Path(listing.path, LOCK_FILE_NAME)), data=b"", providers=(), warnings=(), client=listing.client
             )
             self_approval[listing.path] = _allows_self_approval(finder.load_context(empty))
+        trust_changes = self_approval.get(listing.path, False)
         loaded_lock = load_module_lock(
-            listing.path, finder, trust_changes=self_approval.get(listing.path, False), cache=cache
+            listing.path, finder, trust_changes=trust_changes, keeps_retired=keeps_retired, cache=cache
         )
         locks[loaded_lock.path] = loaded_lock
         listing_locks.append(loaded_lock)

@@ -42,6 +42,9 @@ def check_against_automatic_base(check: _Check, options: AuditOptions, base: Aut
         return check(_drop_base(options))
 
     chosen = ChosenBase(revision=base.revision, name=base.name, is_target=base.kind is BaseKind.TARGET)
+    if base.applies_rules and not options.changed_only and _fails_only_what_is_unchanged(result):
+        return replace(_excuse_unchanged_files(check, options) or result, chosen_base=chosen)
+
     # With `--changed-only`, the user has asked to leave out the problems of what is unchanged.
     needs_state = _breaks_own_rules(result) if options.changed_only else _may_hide_problems(result, base)
     if result.exit_code is ExitCode.OK and needs_state:
@@ -50,6 +53,27 @@ def check_against_automatic_base(check: _Check, options: AuditOptions, base: Aut
             return replace(state, chosen_base=replace(chosen, fails_only_without_it=True))
         result = result.with_left_out(tuple(item for item in result.left_out if not item.is_in_other_repository))
     return replace(result, chosen_base=chosen)
+
+
+def _fails_only_what_is_unchanged(result: RunResult) -> bool:
+    """Return whether the base's rules differ from the checkout's, and fail only files that the change leaves alone."""
+    failing = [file for file in (*result.files, *result.unlocked_roots) if file.exit_code is not ExitCode.OK]
+    is_any_changed = any(file.review is not None and file.review.changed for file in failing)
+    has_other_rules = result.rules is not None or any(map(_has_other_rules, result.reviews))
+    # The check without a base would not find a fault of the modules again.
+    has_bad_module = result.modules is not None and result.modules.exit_code is not ExitCode.OK
+    return bool(failing) and has_other_rules and not is_any_changed and not has_bad_module
+
+
+def _excuse_unchanged_files(check: _Check, options: AuditOptions) -> RunResult | None:
+    """Return the result of `--affected-only`, if it passes and every root passes under the checkout's own rules.
+
+    Otherwise no pull request could repair a policy that fails the base. Nor could a branch pass that is behind a ban.
+    """
+    if check(_drop_base(options)).exit_code is not ExitCode.OK:
+        return None
+    change = check(replace(options, changed_only=True, affected_only=True))
+    return change if change.exit_code is ExitCode.OK else None
 
 
 def _breaks_own_rules(result: RunResult) -> bool:

@@ -2,6 +2,7 @@
 
 import json
 import shlex
+from dataclasses import replace
 
 import pytest
 
@@ -60,6 +61,20 @@ class TestBranches:
         base = choose(work)
         assert (base.kind, base.name) == (BaseKind.BRANCH, f"origin/{parent}")
         assert base.edited_paths == {str(work.folder / "mine.tf")}
+
+    def test_merged_hotfix_does_not_make_main_the_base(self, home, server):
+        server.git("checkout", "develop")
+        edit(server, "unreleased.tf")
+        server.git("checkout", "main")
+        server.write("hotfix.tf", b"# edited\n")
+        server.git("add", "--all")
+        replace(server, environ=server.environ | {"GIT_COMMITTER_DATE": "2037-01-01T00:00:00Z"}).git("commit", "-mFix")
+        work = clone(home, server)
+        work.git("checkout", "-b", "back-merge", "origin/develop")
+        work.git("merge", "--no-edit", "origin/main")
+
+        base = choose(work)
+        assert (base.name, base.edited_paths) == ("origin/develop", {str(work.folder / "hotfix.tf")})
 
     def test_local_branches_count_without_a_remote(self, server):
         server.git("checkout", "topic")

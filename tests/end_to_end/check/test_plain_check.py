@@ -258,6 +258,70 @@ class TestChoiceOfBase:
             assert team.run().out.startswith("Header: Ready to commit")
 
 
+class TestUnchangedLockFiles:
+    """The target's policy rejects a release that the change leaves alone."""
+
+    def ban_on_main(self, team):
+        """Main moves both roots to the new release, and bans the one that the branch still has."""
+        team.project.write({"NOTES.md": "An edit"})
+        team.project.commit()
+        team.git("checkout", "--detach", MAIN)
+        for root in (".", "dev"):
+            team.lock(root, "new")
+        team.merge({POLICY: render_ban("1.0.0")})
+        team.git("checkout", "change")
+
+    def test_pull_request_can_repair_the_policy(self, project):
+        team = start_branch(project, lambda _: {POLICY: render_ban("1.0.0")})
+        project.write({POLICY: "# No ban\n"})
+        project.commit()
+        assert "policy-weakened" in list_codes(run_job(team, expected=0).out)
+        team.run("check")
+
+    def test_edit_that_repairs_nothing_still_fails(self, project):
+        team = start_branch(project, lambda _: {POLICY: render_ban("1.0.0")})
+        project.write({POLICY: render_ban("1.0.0") + render_ban("0.9.0")})
+        project.commit()
+        assert "version-denied" in list_codes(run_job(team, expected=1).out)
+
+    def test_repair_cannot_bring_the_release_to_a_new_root(self, project):
+        team = start_branch(project, lambda _: {POLICY: render_ban("1.0.0")})
+        project.write({POLICY: "# No ban\n"})
+        team.lock("prod", "old")
+        project.commit()
+        assert "version-denied" in list_codes(run_job(team, expected=1).out)
+
+    def test_repair_excuses_no_other_error_of_the_change(self, project):
+        team = start_branch(project, lambda _: {POLICY: render_ban("1.0.0")})
+        project.write({POLICY: "# No ban\n"})
+        team.git("rm", f"dev/{LOCK_FILE}")
+        project.commit()
+        assert "entry-removed" in list_codes(run_job(team, expected=1).out)
+
+    def test_branch_that_is_behind_a_ban_passes(self, project):
+        team = start_branch(project)
+        self.ban_on_main(team)
+        assert run_job(team, "--format=json", expected=0).report["automatic_base"] == MAIN
+
+    def test_branch_that_is_behind_cannot_add_the_banned_release(self, project):
+        team = start_branch(project)
+        team.lock("prod", "old")
+        self.ban_on_main(team)
+        assert "version-denied" in list_codes(run_job(team, expected=1).out)
+
+
+def test_first_approval_applies_on_a_topic_branch_until_it_is_committed(project):
+    team = start_branch(project, lambda _: {POLICY: MIRROR})
+    project.write({"dev/outputs.tf": "# An edit\n"})
+    project.commit()
+    for root in (".", "dev"):
+        team.lock(root, "old", project.releases[OWN].packages[LINUX].h1)
+    project.write({APPROVALS: render_approvals(project)})
+    team.run("check")
+    project.commit()
+    assert "unexplained" in list_codes(team.run("check", expected=1).out)
+
+
 class TestRootsBelowTheTop:
     def test_lock_file_names_the_top_alone(self, project):
         team = start_branch(project)

@@ -167,3 +167,45 @@ def test_removal_beside_an_unreadable_module(team, declaration, version, options
     assert result.code == expected[0]
     assert expected[1] in list_codes(result.out)
     assert "401" in result.out
+
+
+class TestBranchThatIsBehind:
+    @pytest.fixture
+    def behind(self, team):
+        """Main has upgraded the module, and deleted the entry of the release that the branch still calls."""
+        team.start(registry_call("vpc"))
+        team.write({"NOTES.md": "An edit"})
+        team.commit()
+        team.git("checkout", "main")
+        team.publish("vpc", "1.1.0")
+        team.root("dev", registry_call("vpc", "1.1.0"))
+        (team.top / LOCK).unlink()
+        team.lock()
+        team.commit()
+        team.git("checkout", "change")
+        return team
+
+    def test_old_entry_applies_unless_the_modules_were_asked_for(self, behind):
+        assert summarize_text(behind.run("check", "--base=main")) == (0, set())
+        assert summarize_text(behind.run("check", "--base=main", "--modules")) == (1, {"module-not-locked"})
+
+    def test_old_entry_still_detects_a_moved_release(self, behind):
+        behind.publish("vpc", "1.0.0", "# moved")
+        assert behind.run("check", "--base=main").code == 1
+
+    def test_old_entry_cannot_be_locked_again(self, behind):
+        behind.publish("vpc", "1.0.0", "# moved")
+        (behind.top / LOCK).unlink()
+        behind.lock()
+        behind.commit()
+        assert behind.run("check", "--base=main").code == 1
+
+    def test_module_lock_that_main_has_added_since_is_not_required(self, team):
+        team.start(registry_call("vpc"), is_locked=False)
+        team.write({"NOTES.md": "An edit"})
+        team.commit()
+        team.git("checkout", "main")
+        team.lock()
+        team.commit()
+        team.git("checkout", "change")
+        assert summarize_text(team.run("check")) == (0, set())
