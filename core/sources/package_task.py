@@ -86,18 +86,19 @@ async def fetch_package_evidence(
             return await _fetch_remotely(http.remote_fetcher, request, store, expected_hashes, on_bytes, relist)
         from lockwarden.core.http.downloads import download  # not needed on a cache hit
 
-        return await download(
-            http,
-            work.url,
-            store,
-            on_bytes=on_bytes,
-            on_response=on_response,
-            headers=headers,
-            expected=work.zh,
-            promised=expected_hashes.__contains__ if keep else _reject_all,
-            promised_size=work.size,
-            relist=relist,
-        )
+        with http.guard_download(work.url):
+            return await download(
+                http,
+                work.url,
+                store,
+                on_bytes=on_bytes,
+                on_response=on_response,
+                headers=headers,
+                expected=work.zh,
+                promised=expected_hashes.__contains__ if keep else _reject_all,
+                promised_size=work.size,
+                relist=relist,
+            )
 
     package = await http.interceptor.get_package(work.url, Stage.PACKAGE, fetch)
     return PackageEvidence(package=package, location=redact_url(work.url))

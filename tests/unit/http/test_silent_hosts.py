@@ -3,7 +3,7 @@
 import asyncio
 
 import httpx
-from fakes.simulated_network import FOREVER, SimulatedNetwork
+from fakes.simulated_network import FOREVER, SimulatedNetwork, send_slowly
 
 from lockwarden.core.http.silent_hosts import SilentHosts
 from lockwarden.core.values import ProblemCode
@@ -48,3 +48,33 @@ def test_another_failure_is_not_repeated_and_does_not_affect_the_next_request():
     failure, status = network.run([network.get("https://other.test/503"), get_next()])
 
     assert (failure.status, status, len(network.requests)) == (503, 200, 2)
+
+
+def test_held_package_ends_only_the_later_downloads_from_that_host():
+    async def serve(request):
+        if request.url.host == "scanner.test" and request.url.path.endswith(".zip"):
+            await asyncio.sleep(FOREVER)
+        if request.url.path == "/missing":
+            return httpx.Response(404)
+        return send_slowly((9, 100), (9, 100))
+
+    network = SimulatedNetwork(serve)
+    network.client = network.client.with_single_attempts(5, SilentHosts())
+
+    async def download(url, start):
+        await asyncio.sleep(start)
+        with network.client.guard_download(url):
+            return await network.download(url)
+
+    held, skipped, missing, slow = network.run(
+        [
+            download("https://scanner.test/first.zip", 0),
+            download("https://scanner.test/second.zip", 11),
+            download("https://other.test/missing", 0),
+            download("https://other.test/slow.zip", 11),
+        ]
+    )
+
+    assert (held.code, skipped.code, missing.status, slow) == (ProblemCode.TIMEOUT, ProblemCode.TIMEOUT, 404, 200)
+    assert "/second.zip" not in {request.url.path for request in network.requests}
+    assert network.seconds < 30
