@@ -32,7 +32,7 @@ from end_to_end.support.mirrors.company import (
     zip_again,
 )
 from end_to_end.support.mirrors.mirror_settings import MIRROR, NETWORK_MIRROR, TRUSTED_MIRROR, configure
-from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, render_rule
+from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, list_commands, render_rule
 from end_to_end.support.tui.company_review import choose_latest, give_reason, open_review, select
 
 from lockwarden.core.evidence.left_out_origin import LeftOutOrigin
@@ -535,3 +535,37 @@ class TestNewSigner:
         office.pin(office.address)
         office.releases[OLD] = signed_by_stranger[OLD]
         assert "key-changed" in find_codes(office.check(expected=1))
+
+
+class TestHintsThatFinish:
+    def test_hint_for_the_dropped_zh_hashes_locks_them(self, office):
+        office.mirrored = {version: dict(release.packages) for version, release in office.releases.items()}
+        office.lock(*list_hashes(office.releases[OLD], (LINUX, DARWIN)))
+        office.project.commit()
+        office.run("upgrade", KNOWN)
+        report = office.run("check").out
+        assert list_codes(report) == ["change-protection-removed"]
+
+        (command,) = list_commands(report, "lock")
+        office.run(*command)
+        assert list_codes(office.run("check").out) == []
+
+    def test_lagging_mirror_beside_direct_is_filled_after_locking(self, office, tmp_path):
+        configure(office.project, NETWORK_MIRROR, "direct {}")
+        office.project.commit()
+        del office.mirrored[NEW]
+        refusal = office.run("upgrade", KNOWN, expected=1).out
+        assert "`--source direct`" in refusal
+
+        office.run("upgrade", KNOWN, "--source=direct")
+        (command,) = list_commands(refusal, "fill-mirror")
+        office.run(*(tmp_path / "filled" if word == "DIR" else word for word in command))
+        assert list((tmp_path / "filled").rglob(f"*_{NEW}_*.zip"))
+
+    def test_patched_root_is_not_sent_to_the_registry(self, office):
+        configure(office.project, NETWORK_MIRROR, "direct {}")
+        office.build(LINUX)
+        office.approve(LINUX, f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}")
+        office.project.commit()
+        del office.mirrored[NEW]
+        assert "--source direct" not in office.run("upgrade", KNOWN, expected=1).out

@@ -98,7 +98,20 @@ def test_pin_is_requested_once_and_then_merged_separately(rotation: Team) -> Non
     rotation.run(*list_commands(output, "pin")[0])
     hint = list_hints(rotation.review(expected=1).out)[0]
     assert not list_commands(hint, "pin")
+    assert "into main" in hint
     assert "pull request of its own" in hint
+
+
+def test_pin_that_main_has_retired_is_not_requested_again(rotation: Team) -> None:
+    rotation.git("branch", "behind")
+    for root in ("dev", "prod/app"):
+        rotation.lock(root, "new, other key")
+    rotation.merge({POLICY: rotation.render_pins("new, other key")})
+    rotation.git("checkout", "behind")
+    rotation.lock("stage", "old")
+    output = rotation.review(expected=1).out
+    assert not list_commands(output, "pin")
+    assert "update this branch from main" in output
 
 
 def test_pin_on_main_needs_only_an_update(rotation: Team) -> None:

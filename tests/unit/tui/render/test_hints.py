@@ -102,6 +102,7 @@ CLI_ONLY_TERMS: Final = {
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
     "core/fix/versions/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
+    "core/review/gate/releases.py": "--source",  # the next step, `fill-mirror`, has no key either
     "core/fix/model.py": "--level, --edit-constraints",  # interpolated into a `Hint`
     "core/fix/results/summary.py": "--exclude",  # only `upgrade` has this option
     "core/fix/versions/upgrades.py": "--exclude",
