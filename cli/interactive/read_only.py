@@ -37,7 +37,7 @@ def make_read_only(setup: ReviewSetup) -> ReviewSetup:
 
 
 def _wrap_base_switch(switch_base: SetupFactory) -> SetupFactory:
-    def switch(base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
+    def switch(base: str | None, typed: Sequence[SourceSpec], /) -> ReviewSetup:
         return make_read_only(switch_base(base, typed))
 
     return switch

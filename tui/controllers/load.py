@@ -65,13 +65,13 @@ class LoadController:
         self._pending_reloads += 1
         try:
             async with self._lock:
-                await self._apply(await self._load(), adjust)
+                await self._reload(adjust)
         finally:
             self._pending_reloads -= 1
 
     def rerun(self) -> None:
         """Read the files and the CLI configuration again, and query all sources again."""
-        self.compare_with(self._app.session.base)
+        self._start(self._rerun)
 
     def compare_with(self, base: str) -> None:
         """Like `rerun`, with another base revision. An empty `base` disables the comparison."""
@@ -80,7 +80,7 @@ class LoadController:
     def fetch_modules(self) -> None:
         """Download the remote modules, now and whenever the files are read again."""
         self._fetches_modules = True
-        self._start(partial(self._rerun, self._app.session.base, reuses_packages=True))
+        self._start(partial(self._rerun, reuses_packages=True))
 
     def open_roots(self, directories: Iterable[Path]) -> None:
         """Add roots of the same repository to the review."""
@@ -90,36 +90,60 @@ class LoadController:
     def _start(self, task: Callable[[], Coroutine[Any, Any, None]]) -> None:
         run_in_worker(self._host, task, group="load", exclusive=False)
 
-    async def _rerun(self, base: str, *, reuses_packages: bool = False) -> None:
+    async def _rerun(self, base: str | None = None, *, reuses_packages: bool = False) -> None:
+        """Without `base`, keep the one that the user has named, or choose one again."""
         async with self._lock:
-            app, previous = self._app, self._app.files.freshness
-            try:
-                setup, sources = await asyncio.to_thread(app.setup.with_base, base, app.session.sources)
-            except LockwardenError as error:
-                self._host.push_screen(
-                    build_error_dialog("Cannot compare with this revision" if base else "Cannot reload", error)
-                )
-                return
-            loaded = await self._load(setup, base, retries_downloads=True)
+            if base is None and not await self._has_outdated_base():
+                base = self._app.session.base
+            await self._start_over(base, reuses_packages=reuses_packages)
 
-            # A mistyped revision must not replace the review with an error.
-            if loaded.error is not None and base != app.session.base:
-                self._set_freshness(previous)
-                self._host.push_screen(build_error_dialog("Cannot compare with this revision", loaded.error))
-                return
+    async def _start_over(self, named_base: str | None, *, reuses_packages: bool) -> None:
+        app, previous = self._app, self._app.files.freshness
+        try:
+            setup, sources = await asyncio.to_thread(app.setup.with_base, named_base, app.session.sources)
+        except LockwardenError as error:
+            title = "Cannot compare with this revision" if named_base else "Cannot reload"
+            self._host.push_screen(build_error_dialog(title, error))
+            return
+        base = setup.base if named_base is None else named_base
+        loaded = await self._load(setup, base, retries_downloads=True)
 
-            def start_over(files: Files) -> Files:
-                sessions = files.sessions.items()
-                rebased = {path: replace(session, base=base, sources=sources) for path, session in sessions}
-                files = apply_load(with_sessions(files, rebased), loaded, setup.settings_for)
-                return restart_audit(replace(files, reload_count=files.reload_count + 1))
+        # A mistyped revision must not replace the review with an error.
+        if loaded.error is not None and named_base not in {None, app.session.base}:
+            self._set_freshness(previous)
+            self._host.push_screen(build_error_dialog("Cannot compare with this revision", loaded.error))
+            return
 
-            update = await self._updater.prepare(start_over)
-            app.setup = setup
-            if not reuses_packages:
-                setup.hashed_packages.clear()
-            self._adopt(loaded)
-            self._audits.begin(_mark_current(update))
+        def start_over(files: Files) -> Files:
+            sessions = files.sessions.items()
+            rebased = {path: replace(session, base=base, sources=sources) for path, session in sessions}
+            files = apply_load(with_sessions(files, rebased), loaded, setup.settings_for)
+            return restart_audit(replace(files, reload_count=files.reload_count + 1))
+
+        update = await self._updater.prepare(start_over)
+        app.setup = setup
+        if not reuses_packages:
+            setup.hashed_packages.clear()
+        self._adopt(loaded)
+        self._audits.begin(_mark_current(update))
+
+    async def _reload(self, adjust: Transition | None = None) -> None:
+        loaded = await self._load()
+        needs_other_base = await self._needs_other_base(loaded)
+        if adjust is not None or not needs_other_base:
+            await self._apply(loaded, adjust)
+        if needs_other_base:
+            await self._start_over(None, reuses_packages=True)
+
+    async def _needs_other_base(self, loaded: LoadResult) -> bool:
+        """After a commit or a checkout in another window, the review must still agree with `check`."""
+        has_head_moved = self._has_changed is not None and loaded.heads != self._app.files.heads
+        return has_head_moved and await self._has_outdated_base()
+
+    async def _has_outdated_base(self) -> bool:
+        with suppress(LockwardenError):  # The load reports a directory or a setting that has become unusable.
+            return await asyncio.to_thread(self._app.setup.has_outdated_base)
+        return False
 
     async def _load(
         self, setup: ReviewSetup | None = None, base: str | None = None, *, retries_downloads: bool = False
@@ -215,7 +239,7 @@ class LoadController:
         async with self._lock:
             if self._app.files.freshness is Freshness.OUT_OF_DATE:
                 if self._may_replace_results():
-                    await self._apply(await self._load())
+                    await self._reload()
             elif await asyncio.to_thread(self._check_inputs, self._has_changed):
                 await self._handle_change()
         # A reload that has been waiting for this poll reads the change anyway.
@@ -230,6 +254,12 @@ class LoadController:
 
     async def _handle_change(self) -> None:
         loaded = await self._load()
+        if await self._needs_other_base(loaded):
+            if self._may_replace_results():
+                await self._start_over(None, reuses_packages=True)
+            else:
+                self._set_freshness(Freshness.OUT_OF_DATE)
+            return
         update = await self._updater.prepare(partial(self._merge, loaded, None))
         # Many writes change nothing that the review shows, such as a comment in a configuration.
         is_same = update.files.sessions is self._app.files.sessions

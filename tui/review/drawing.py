@@ -264,5 +264,7 @@ def _render_diff_tab(view: View, row: Row, width: int) -> Iterator[Content]:
             view.overview, selected, others, edits, width, is_unfolded=view.state.is_diff_unfolded, subject=subject
         )
     else:
-        text = expand_keys("No lock file has changed. Press ⟨base⟩ to compare with a branch or a commit.")
-        yield from wrap_hanging(Content(""), Content.styled(text, QUIET), width)
+        # On a topic branch, a lock file can differ from HEAD although it equals the base's.
+        since = f" since {base}" if (base := view.files.session.base) else ""
+        text = f"No lock file has changed{since}. " + expand_keys("Press ⟨base⟩ to compare with a branch or a commit.")
+        yield from wrap_hanging(Content(""), render_plain(text, QUIET), width)

@@ -31,6 +31,8 @@ class Session(Struct, frozen=True, kw_only=True):
     platforms: PlatformChoice
     base: str = ""
     """The base revision, or an empty string for none."""
+    uses_base_rules: bool = False
+    """See `LoadResult.uses_base_rules`."""
     review: Review | None = None
     progress: Progress = msgspec.field(default_factory=Progress)
     """Only `Files.session` sets it."""

@@ -214,7 +214,7 @@ def test_unpinned_key_that_did_not_sign_is_not_flagged() -> None:
 
 
 def test_any_published_key_is_accepted_without_a_policy() -> None:
-    assert "any key that the registry serves is accepted" in " ".join(detail_text(key(), signing()).split())
+    assert "No key is pinned" in " ".join(detail_text(key(), signing()).split())
 
 
 def test_missing_key_metadata_shows_placeholders() -> None:
