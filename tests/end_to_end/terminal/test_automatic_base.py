@@ -1,5 +1,7 @@
 """The TUI chooses its base again when another window moves HEAD, as each run of `check` does."""
 
+from functools import partial
+
 import pytest
 from builders.versioned_releases import LINUX
 from end_to_end.support.mirrors.own_builds import OWN
@@ -7,6 +9,7 @@ from end_to_end.support.repositories.rule_changes import APPROVALS, MAIN, POLICY
 from end_to_end.support.repositories.trust_setups import MIRROR, render_approvals
 from end_to_end.support.tui.live_review import follow_disk
 from fakes.driver import Driver, drive
+from msgspec.structs import replace
 
 from lockwarden.cli.interactive import launch, review
 from lockwarden.tui.state.files import Freshness
@@ -25,7 +28,8 @@ def team(two_roots: Team) -> Team:
 def open_tui(team: Team, monkeypatch: pytest.MonkeyPatch):
     def run(scenario, *options: str) -> None:
         def run_app(launch_options: launch.LaunchOptions) -> int:
-            drive(launch.build_app(launch_options), scenario)
+            without_delay = partial(replace, reaction_seconds=0)
+            drive(launch.build_app(replace(launch_options, adapt_setup=without_delay)), scenario)
             return 0
 
         monkeypatch.setattr(review, "run_app", run_app)
