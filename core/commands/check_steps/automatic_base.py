@@ -1,7 +1,7 @@
 """Run a check against a base that the user did not name. Such a base can add findings, but never hides one."""
 
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from itertools import filterfalse
 from typing import Final
 
@@ -43,7 +43,7 @@ def check_against_automatic_base(check: _Check, options: AuditOptions, base: Aut
 
     chosen = ChosenBase(revision=base.revision, name=base.name, is_target=base.kind is BaseKind.TARGET)
     if base.applies_rules and not options.changed_only and _fails_only_what_is_unchanged(result):
-        return replace(_excuse_unchanged_files(check, options) or result, chosen_base=chosen)
+        return _excuse_unchanged_files(check, options, result, chosen)
 
     # With `--changed-only`, the user has asked to leave out the problems of what is unchanged.
     needs_state = _breaks_own_rules(result) if options.changed_only else _may_hide_problems(result, base)
@@ -57,7 +57,7 @@ def check_against_automatic_base(check: _Check, options: AuditOptions, base: Aut
 
 def _fails_only_what_is_unchanged(result: RunResult) -> bool:
     """Return whether the base's rules differ from the checkout's, and fail only files that the change leaves alone."""
-    failing = [file for file in (*result.files, *result.unlocked_roots) if file.exit_code is not ExitCode.OK]
+    failing = _list_failing(result)
     is_any_changed = any(file.review is not None and file.review.changed for file in failing)
     has_other_rules = result.rules is not None or any(map(_has_other_rules, result.reviews))
     # The check without a base would not find a fault of the modules again.
@@ -65,15 +65,32 @@ def _fails_only_what_is_unchanged(result: RunResult) -> bool:
     return bool(failing) and has_other_rules and not is_any_changed and not has_bad_module
 
 
-def _excuse_unchanged_files(check: _Check, options: AuditOptions) -> RunResult | None:
-    """Return the result of `--affected-only`, if it passes and every root passes under the checkout's own rules.
+def _excuse_unchanged_files(check: _Check, options: AuditOptions, result: RunResult, chosen: ChosenBase) -> RunResult:
+    """Judge the failing roots under the checkout's rules, if all roots pass those and `--affected-only` passes too.
 
     Otherwise no pull request could repair a policy that fails the base. Nor could a branch pass that is behind a ban.
     """
-    if check(_drop_base(options)).exit_code is not ExitCode.OK:
-        return None
-    change = check(replace(options, changed_only=True, affected_only=True))
-    return change if change.exit_code is ExitCode.OK else None
+    state = check(_drop_base(options))
+    only_the_change = replace(options, changed_only=True, affected_only=True)
+    if state.exit_code is not ExitCode.OK or check(only_the_change).exit_code is not ExitCode.OK:
+        return replace(result, chosen_base=chosen)
+
+    def excuse(files: Sequence[FileResult], passing: Sequence[FileResult]) -> tuple[FileResult, ...]:
+        """A root without a lock file has no result at all if the checkout's rules do not object to that."""
+        by_path = {file.path: file for file in passing}
+        excused = (file if file.exit_code is ExitCode.OK else by_path.get(file.path) for file in files)
+        return tuple(filter(None, excused))
+
+    return replace(
+        result,
+        files=excuse(result.files, state.files),
+        unlocked_roots=excuse(result.unlocked_roots, state.unlocked_roots),
+        chosen_base=replace(chosen, excused_roots=len(_list_failing(result))),
+    )
+
+
+def _list_failing(result: RunResult) -> list[FileResult]:
+    return [file for file in (*result.files, *result.unlocked_roots) if file.exit_code is not ExitCode.OK]
 
 
 def _breaks_own_rules(result: RunResult) -> bool:

@@ -243,7 +243,7 @@ class _Judge:
             reason = "this shallow clone lacks the history that shows whether the repository has accepted that key"
             return reason, "run `git fetch --unshallow`. In CI, check out the full history"
         if precedents.has_unread_roots:
-            return _UNREAD_ROOTS, _FETCH_HINT
+            return _UNREAD_ROOTS, _FETCH_HINT + ". Otherwise, " + self._suggest_pin()
         return None
 
     def _judge_despite_gap(self, reason: str, hint: str) -> Change | None:

@@ -63,9 +63,9 @@ class TestBranches:
         assert base.edited_paths == {str(work.folder / "mine.tf")}
 
     def test_merged_hotfix_does_not_make_main_the_base(self, home, server):
-        server.git("checkout", "develop")
-        edit(server, "unreleased.tf")
-        server.git("checkout", "main")
+        """`main` has more commits of its own than `develop`, and newer ones."""
+        for _ in range(3):
+            server.git("commit", "--allow-empty", "-mFix")
         server.write("hotfix.tf", b"# edited\n")
         server.git("add", "--all")
         replace(server, environ=server.environ | {"GIT_COMMITTER_DATE": "2037-01-01T00:00:00Z"}).git("commit", "-mFix")

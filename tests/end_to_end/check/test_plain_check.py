@@ -301,7 +301,31 @@ class TestUnchangedLockFiles:
     def test_branch_that_is_behind_a_ban_passes(self, project):
         team = start_branch(project)
         self.ban_on_main(team)
-        assert run_job(team, "--format=json", expected=0).report["automatic_base"] == MAIN
+        report = run_job(team, "--format=json", expected=0).report
+        assert report["automatic_base"] == MAIN
+        assert [len(file["providers"]) for file in report["lock_files"]] == [1, 1]
+        text = run_job(team, expected=0)
+        assert "2 unchanged roots" in text.out.splitlines()[-1]
+        assert "skipped" not in (text.out + text.err).lower()
+        run_job(team, "dev", "--explain=acme/widget", expected=0)
+
+    def test_warning_about_a_changed_lock_file_stays(self, project):
+        team = start_branch(project)
+        project.publish("old", "new", "newest")
+        team.lock("dev", "newest")
+        team.merge({POLICY: render_ban("1.0.0")})
+        project.write({POLICY: "# No ban\n"})
+        upgrade(team)
+        project.commit()
+        assert "change-version-down" in list_codes(run_job(team, expected=0).out)
+
+    def test_pull_request_can_exempt_a_root_without_a_lock_file(self, project):
+        required = 'require {\n  providers = ["*/*/*"]\n  lock_file = true\n}\n'
+        team = start_branch(project, lambda _: {POLICY: required, "draft/main.tf": require_widget() + BACKEND})
+        run_job(team, expected=1)
+        project.write({POLICY: "# No rules\n"})
+        project.commit()
+        assert "lock-file-missing" in list_codes(run_job(team, expected=0).out)
 
     def test_branch_that_is_behind_cannot_add_the_banned_release(self, project):
         team = start_branch(project)

@@ -56,7 +56,7 @@ def test_held_package_ends_only_the_later_downloads_from_that_host():
             await asyncio.sleep(FOREVER)
         if request.url.path == "/missing":
             return httpx.Response(404)
-        return send_slowly((9, 100), (9, 100))
+        return send_slowly((50, 100))
 
     network = SimulatedNetwork(serve)
     network.client = network.client.with_single_attempts(5, SilentHosts())
@@ -69,12 +69,12 @@ def test_held_package_ends_only_the_later_downloads_from_that_host():
     held, skipped, missing, slow = network.run(
         [
             download("https://scanner.test/first.zip", 0),
-            download("https://scanner.test/second.zip", 11),
+            download("https://scanner.test/second.zip", 61),
             download("https://other.test/missing", 0),
-            download("https://other.test/slow.zip", 11),
+            download("https://other.test/slow.zip", 0),
         ]
     )
 
-    assert (held.code, skipped.code, missing.status, slow) == (ProblemCode.TIMEOUT, ProblemCode.TIMEOUT, 404, 200)
+    assert (held.code, skipped.code, missing.status, slow) == (ProblemCode.TIMEOUT, ProblemCode.TIMEOUT, 404, 100)
     assert "/second.zip" not in {request.url.path for request in network.requests}
-    assert network.seconds < 30
+    assert network.seconds < 62
