@@ -56,6 +56,12 @@ _STORIES = (
             Step("bump from the origin", branch="merges main", behind=2, root="prod/web"),
         ],
     ),
+    Story(
+        "a plain check passes an upgrade, and gives way to the recipe while main has a deleted release",
+        promise=7,
+        setup=SetUp(job="plain check"),
+        steps=[Step("bump from the origin"), Step("release deleted", age=1), Step("notes edited")],
+    ),
     # Whose rules decide.
     Story(
         "a branch merges a ban and then locks that release",

@@ -11,7 +11,7 @@ from simulation.expected import EXPECTED_FAILURES
 from simulation.pull_requests import HABITS
 from simulation.reports import Alert, Run
 from simulation.runner import run_steps
-from simulation.setups import CHOICES, SetUp
+from simulation.setups import CHOICES, JOBS, SetUp
 from simulation.steps import EVENTS, Step, plan
 from simulation.stories import Story
 
@@ -55,7 +55,7 @@ def test_stories_cover_every_promise_event_habit_and_set_up() -> None:
     assert {step.event for step in steps} == EVENTS.keys()
     for habit, values in HABITS.items():
         assert {step.choices.get(habit, values[0]) for step in steps} == set(values)
-    for part, values in CHOICES.items():
+    for part, values in {**CHOICES, "job": JOBS}.items():
         assert {asdict(story.setup)[part] for story in STORIES.values()} == set(values)
 
 
