@@ -569,3 +569,11 @@ class TestHintsThatFinish:
         office.project.commit()
         del office.mirrored[NEW]
         assert "--source direct" not in office.run("upgrade", KNOWN, expected=1).out
+
+    def test_hint_for_the_dropped_h1_hashes_needs_no_registry(self, office):
+        office.lock(*list_hashes(office.releases[OLD], (LINUX, DARWIN)))
+        office.project.commit()
+        office.lock(*list_hashes(office.releases[OLD], ()))
+        commands = list_commands(office.run("check", expected=1).out, "lock")
+        assert commands
+        assert not any("--with-origin" in command for command in commands)
