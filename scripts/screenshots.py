@@ -24,6 +24,7 @@ from lockwarden.cli.interactive import demo
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.change_plan import BasePlan
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
@@ -139,7 +140,7 @@ def build_change_app(change: PullRequest) -> LockwardenApp:
         sources=(SourceSpec(kind=SourceKind.DIRECT, location=DIRECT),),
         platforms=PlatformChoice(requested=frozenset({LINUX}), explain=True),
         use_cache=False,
-        base="main",
+        comparison=BasePlan.from_name("main"),
     )
     runtime = build_runtime(change.folder, change.world)
     return build_app(LaunchOptions(paths=(change.lock_file,), options=options, runtime=runtime, title=_TITLE))

@@ -60,7 +60,7 @@ def run_organisation(
     )
     # As with --base, ignore configuration inside the working trees under review.
     directories = [str(ref.directory) for ref in repositories if ref.directory is not None]
-    runtime = build_command_runtime(replace(options, base=trusted), directories, compares_commits=False)
+    runtime = build_command_runtime(options.with_base(trusted), directories, compares_commits=False)
     runtime = replace(runtime, workers=build_worker_factory(cluster, options.jobs))
     policy = OrganisationPolicy(_load_policy(options, runtime, directory))
     now = runtime.now()

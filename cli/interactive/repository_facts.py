@@ -5,8 +5,6 @@ from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
 
-from msgspec.structs import replace
-
 from lockwarden.core.audit.plan import apply_session_choice
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
@@ -56,7 +54,7 @@ class RepositoryOnDisk:
     async def advise(self, reviews: Sequence[Review], sources: tuple[SourceSpec, ...], base: str) -> list[Review]:
         from lockwarden.core.commands.advice import add_advice
 
-        options = replace(self._choose(sources), base=base)
+        options = self._choose(sources).with_base(base)
         finder = self._create_finder(options)
         results = (FileResult(path=review.lock_file.path, review=review) for review in reviews)
         files = await asyncio.to_thread(add_advice, results, finder)

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 def apply_evidence(
-    raw_options: RawOptions, options: AuditOptions, runtime: Runtime, *, with_modules: bool = False
+    raw_options: RawOptions, options: AuditOptions, runtime: Runtime
 ) -> tuple[OpenedEvidence | None, AuditOptions, Runtime]:
     """Open the bundle, if any, and return it with options and a runtime that use it instead of the network.
 
@@ -35,7 +35,7 @@ def apply_evidence(
         ("--source direct", SourceKind.DIRECT in kinds),
         ("--with-origin", raw_options.with_origin),
         ("--fresh", raw_options.fresh),
-        ("--modules", with_modules),
+        ("--modules", bool(raw_options.with_modules)),
         ("--fetch-modules", raw_options.fetch_modules),
         ("--fetch-known-modules", raw_options.fetch_known_modules),
         ("--insecure-http", bool(raw_options.insecure_http) and not mirrors),

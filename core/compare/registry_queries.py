@@ -86,7 +86,7 @@ async def compare_files(
                     path=f"{number} {side}", lock_file=replace(lock_file, providers=entries, moved=()), problems=()
                 )
             )
-    origin_options = replace(options, sources=(ORIGINS,), base="")
+    origin_options = replace(options.with_base(""), sources=(ORIGINS,))
     result = await audit_files(sides, origin_options, runtime, report)
     reviews = {file.path: file.review for file in result.files}
     compared = []

@@ -9,7 +9,7 @@
 """
 
 import asyncio
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping, MutableMapping, Sequence
 from typing import Final, assert_never
 
 from msgspec.structs import replace
@@ -58,10 +58,13 @@ async def resolve_modules(
     options: AuditOptions,
     runtime: Runtime,
     on_progress: ResolveProgress = _ignore_progress,
-    known: Mapping[ModuleRequest, SourceResolution] | None = None,
+    known: MutableMapping[ModuleRequest, SourceResolution] | None = None,
 ) -> tuple[ModuleListing, ...]:
-    """Return the listings with a resolution attached to each remote call. `known` requests are not sent again."""
-    results = dict(known or {})
+    """Return the listings with a resolution attached to each remote call.
+
+    `known` requests are not sent again, and the new ones are added to them.
+    """
+    results = {} if known is None else known
     requests = {
         call: request for listing in listings for call in listing.calls if (request := _plan_request(call, listing))
     }
@@ -72,7 +75,7 @@ async def resolve_modules(
             if not isinstance(request, Unresolved | Resolved) and request not in results
         )
     )
-    results |= await _run_requests(unique_requests[:MAX_RESOLVED_SOURCES], options, runtime, on_progress)
+    results.update(await _run_requests(unique_requests[:MAX_RESOLVED_SOURCES], options, runtime, on_progress))
     for skipped in unique_requests[MAX_RESOLVED_SOURCES:]:
         results[skipped] = Unresolved(
             reason=f"Lockwarden queries at most {MAX_RESOLVED_SOURCES} module sources per run",

@@ -61,6 +61,7 @@ class RepositoryAuth:
     _expires_at: float | None = None
     _credential: OciCredential | None = None
     _looked_up: bool = False
+    _has_requested_token: bool = False
     _sent_from: str = ""
     _tried_from: str = ""
     """Origin of credentials that were sent to a token server, even if rejected."""
@@ -169,8 +170,10 @@ class RepositoryAuth:
         if login is not None:
             self._register_secrets(build_basic_authorization(login))
             self._tried_from = login.origin
+        # A further token replaces one that has expired or was rejected.
+        is_first, self._has_requested_token = not self._has_requested_token, True
         try:
-            token = await fetch_token(self.http, request, login, stage=stage)
+            token = await fetch_token(self.http, request, login, stage=stage, reuse=is_first)
         except SourceError as error:
             if self._withheld_from and error.code == ProblemCode.CREDENTIALS_REQUIRED:
                 raise self._make_withheld_error(str(error), stage) from error

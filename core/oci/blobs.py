@@ -96,10 +96,8 @@ class BlobClient:
             blob = await self.find_cached(descriptor) or await self.fetch(descriptor, on_bytes=on_bytes)
             return blob.stored
 
-        return Blob(
-            location=redact_url(url),
-            stored=await self._registries.http.interceptor.get_package(url, Stage.PACKAGE, fetch),
-        )
+        details = descriptor.size, self._access.get_header()
+        return Blob(location=redact_url(url), stored=await self._registries.http.get_package(url, details, fetch))
 
     async def _retry_download(
         self, digest: Digest, authorization: str, size: int, on_bytes: Callable[[int], None]

@@ -145,6 +145,7 @@ class OciClient:
             headers=request_headers,
             plain_secrets=access.is_plain_http,
             intercept=False,
+            reuse=True,
         )
 
 

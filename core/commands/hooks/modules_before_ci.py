@@ -1,48 +1,30 @@
 """The step of the modules hook that sorts its findings, if CI is still to come."""
 
 import os
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
 from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.modules.model.listing import ModuleListing
-from lockwarden.core.modules.rules.before_ci import find_bad_copies, leave_to_ci
+from lockwarden.core.modules.rules.before_ci import leave_to_ci
 from lockwarden.core.modules.rules.review import ModuleReview
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 
-def check_before_ci(
-    check: Callable[[AuditOptions], RunResult], options: AuditOptions, names: Sequence[str], model: RepositoryModel
-) -> RunResult:
-    """Call `check`, and move the findings that need not block into the result's `module_warnings`.
+def leave_modules_to_ci(result: RunResult, names: Sequence[str], model: RepositoryModel) -> RunResult:
+    """Move the failed lookups and the examples into the result's `module_warnings`.
 
     `names` are the files that the change edits, and the hook's own directories.
     """
-    resolve = model.files.resolve
-    result = check(options)
-
-    # 1. A bad copy says nothing about the module's nested calls or providers. Read the module upstream, as CI does.
-    bad_copies = find_bad_copies(_get_review(result))
-    if bad_copies:
-        skipped = frozenset((resolve(Path(copy.root)), copy.listed.key) for copy in bad_copies)
-        result = check(replace(options, skipped_copies=skipped))
-
-    # 2. Leave the failed lookups and the examples to CI.
-    review = _get_review(result)
-    edited = {resolve(Path(name).parent) for name in names if not is_directory(name)}
-    review, warnings = leave_to_ci(review, partial(_is_example, review, edited, model))
-    return replace(result, modules=review, module_warnings=(*bad_copies, *warnings))
-
-
-def _get_review(result: RunResult) -> ModuleReview:
     assert result.modules is not None  # noqa: S101 - the hook has `--modules`
-    return result.modules
+    edited = {model.files.resolve(Path(name).parent) for name in names if not is_directory(name)}
+    review, warnings = leave_to_ci(result.modules, partial(_is_example, result.modules, edited, model))
+    return replace(result, modules=review, module_warnings=(*result.module_warnings, *warnings))
 
 
 def _is_example(review: ModuleReview, edited: Collection[Path], model: RepositoryModel, listing: ModuleListing) -> bool:

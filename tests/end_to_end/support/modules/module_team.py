@@ -170,7 +170,7 @@ class ModuleTeam:
 
     def run_tui(self, *keys, base="main"):
         """Press the keys on the modules screen of `dev`, and summarize what it then lists."""
-        options = AuditOptions(sources=(), platforms=PlatformChoice(requested=frozenset()), base=base)
+        options = AuditOptions(sources=(), platforms=PlatformChoice(requested=frozenset())).with_base(base)
         apps = []
 
         async def scenario(d):

@@ -76,7 +76,7 @@ CLI_ONLY_PATHS: Final = (
     "core/review/listing/",
     "core/modules/rules/review.py",  # `check --modules` only
     "core/commands/check_defaults.py",  # command line errors
-    "core/commands/check_steps/automatic_base.py",  # `check` only
+    "core/commands/check_steps/base_results.py",  # `check` only
     "core/commands/pin.py",  # the errors of `pin`
     "core/commands/mirrors/approve_archives.py",  # `approve` only
     "core/review/signers/policy_proposal.py",  # `init` only

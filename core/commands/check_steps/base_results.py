@@ -1,58 +1,55 @@
-"""Run a check against a base that the user did not name. Such a base can add findings, but never hides one."""
+"""Describe the results of a check for `weigh_rules`, and build the result that it has chosen."""
 
 import os
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from itertools import filterfalse
 from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.git.automatic_base import AT_HEAD
 from lockwarden.core.git.model import AutomaticBase, BaseKind
 from lockwarden.core.reports.model.result import ChosenBase, FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rule_comparison import Effect
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.runs.weighing import Answer, ChangeFacts, CheckoutFacts
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.errors import GitError, InputError
 from lockwarden.core.values.module_lock_path import MODULE_LOCK
 
-type _Check = Callable[[AuditOptions], RunResult]
 _STATE_ONLY: Final = "To check only the files as they are, pass `--no-base`"
 
 
-def check_against_automatic_base(check: _Check, options: AuditOptions, base: AutomaticBase) -> RunResult:
-    """Call `check` with the base. Call it again without, if the base may have hidden a problem."""
-    if not base.revision:
-        return _report_missing_base(check(_drop_base(options)), base)
-    try:
-        result = check(options)
-    except InputError as error:
-        # If the base is not the cause, the next check raises the error again.
-        if base.applies_rules:
-            unusable = replace(base, failure=error.message, remedy=error.hint)
-            return _report_missing_base(check(_drop_base(options)), unusable)
-        if not isinstance(error, GitError):
-            raise
-        if base.kind is BaseKind.BRANCH:
-            return check_against_automatic_base(check, replace(options, base="HEAD", automatic_base=AT_HEAD), AT_HEAD)
-        return check(_drop_base(options))
-
-    chosen = ChosenBase(revision=base.revision, name=base.name, is_target=base.kind is BaseKind.TARGET)
-    if base.applies_rules and not options.changed_only and _fails_only_what_is_unchanged(result):
-        return _excuse_unchanged_files(check, options, result, chosen)
-
+def describe_change(result: RunResult, base: AutomaticBase, *, changed_only: bool) -> ChangeFacts:
     # With `--changed-only`, the user has asked to leave out the problems of what is unchanged.
-    needs_state = _breaks_own_rules(result) if options.changed_only else _may_hide_problems(result, base)
-    if result.exit_code is ExitCode.OK and needs_state:
-        state = check(_drop_base(options))
-        if _excuse_withheld_names(state).exit_code is not ExitCode.OK:
-            return replace(state, chosen_base=replace(chosen, fails_only_without_it=True))
-        result = result.with_left_out(tuple(item for item in result.left_out if not item.is_in_other_repository))
-    return replace(result, chosen_base=chosen)
+    return ChangeFacts(
+        exit_code=result.exit_code,
+        fails_only_what_is_unchanged=base.applies_rules and not changed_only and _fails_only_what_is_unchanged(result),
+        may_hide_problems=_breaks_own_rules(result) if changed_only else _may_hide_problems(result, base),
+    )
+
+
+def describe_checkout(result: RunResult) -> CheckoutFacts:
+    passes = _excuse_withheld_names(result).exit_code is ExitCode.OK
+    return CheckoutFacts(exit_code=result.exit_code, passes_except_withheld_names=passes)
+
+
+def build_result(answer: Answer, change: RunResult, checkout: RunResult | None, base: AutomaticBase) -> RunResult:
+    chosen = ChosenBase(revision=base.revision, name=base.name, is_target=base.kind is BaseKind.TARGET)
+    if checkout is None or answer is Answer.CHANGE:
+        return replace(change, chosen_base=chosen)
+    if answer is Answer.CHECKOUT:
+        return replace(checkout, chosen_base=replace(chosen, fails_only_without_it=True))
+    if answer is Answer.BOTH_PASS:
+        left_out = tuple(item for item in change.left_out if not item.is_in_other_repository)
+        return replace(change.with_left_out(left_out), chosen_base=chosen)
+    return replace(
+        change,
+        files=_excuse(change.files, checkout.files),
+        unlocked_roots=_excuse(change.unlocked_roots, checkout.unlocked_roots),
+        chosen_base=replace(chosen, excused_roots=len(_list_failing(change))),
+    )
 
 
 def _fails_only_what_is_unchanged(result: RunResult) -> bool:
@@ -65,28 +62,11 @@ def _fails_only_what_is_unchanged(result: RunResult) -> bool:
     return bool(failing) and has_other_rules and not is_any_changed and not has_bad_module
 
 
-def _excuse_unchanged_files(check: _Check, options: AuditOptions, result: RunResult, chosen: ChosenBase) -> RunResult:
-    """Judge the failing roots under the checkout's rules, if all roots pass those and `--affected-only` passes too.
-
-    Otherwise no pull request could repair a policy that fails the base. Nor could a branch pass that is behind a ban.
-    """
-    state = check(_drop_base(options))
-    only_the_change = replace(options, changed_only=True, affected_only=True)
-    if state.exit_code is not ExitCode.OK or check(only_the_change).exit_code is not ExitCode.OK:
-        return replace(result, chosen_base=chosen)
-
-    def excuse(files: Sequence[FileResult], passing: Sequence[FileResult]) -> tuple[FileResult, ...]:
-        """A root without a lock file has no result at all if the checkout's rules do not object to that."""
-        by_path = {file.path: file for file in passing}
-        excused = (file if file.exit_code is ExitCode.OK else by_path.get(file.path) for file in files)
-        return tuple(filter(None, excused))
-
-    return replace(
-        result,
-        files=excuse(result.files, state.files),
-        unlocked_roots=excuse(result.unlocked_roots, state.unlocked_roots),
-        chosen_base=replace(chosen, excused_roots=len(_list_failing(result))),
-    )
+def _excuse(files: Sequence[FileResult], passing: Sequence[FileResult]) -> tuple[FileResult, ...]:
+    """A root without a lock file has no result at all if the checkout's rules do not object to that."""
+    by_path = {file.path: file for file in passing}
+    excused = (file if file.exit_code is ExitCode.OK else by_path.get(file.path) for file in files)
+    return tuple(filter(None, excused))
 
 
 def _list_failing(result: RunResult) -> list[FileResult]:
@@ -143,14 +123,7 @@ def _has_other_rules(review: Review) -> bool:
     return has_other_policy or has_other_client or has_other_approvals or has_bad_signature
 
 
-def _drop_base(options: AuditOptions) -> AuditOptions:
-    """`automatic_base` stays, because the providers that it declares as in-house must remain private."""
-    return replace(
-        options, base="", changed_only=False, affected_only=False, fetch_known_modules=False, implies_modules=False
-    )
-
-
-def _report_missing_base(result: RunResult, base: AutomaticBase) -> RunResult:
+def report_missing_base(result: RunResult, base: AutomaticBase) -> RunResult:
     subject = "this pull request" if base.kind is BaseKind.TARGET else "this branch"
     problem = Problem(
         code=ProblemCode.BASE_MISSING,
