@@ -17,14 +17,16 @@ from lockwarden.core.tfconfig.evaluation.expressions import (
 from lockwarden.core.tfconfig.inputs.root_inputs import describe_assignments
 from lockwarden.core.tfconfig.inputs.variable_files import VARIABLE_FILE_SUFFIXES
 from lockwarden.core.tfconfig.parsing.members import find_member
-from lockwarden.core.tfconfig.parsing.syntax import Attribute, Block, UnreadableProblem
+from lockwarden.core.tfconfig.parsing.syntax import Attribute, Block, Body, UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt.scope import Evaluation, Scope
 from lockwarden.core.tfconfig.terragrunt_model.unit import UpgradeArgument
 
 _UPGRADE: Final = re.compile(r"(?<!\S)--?upgrade(?:=(?!(?:false|False|FALSE|f|F|0)\b)\S+)?(?!\S)")
 _INIT_VARIABLE: Final = re.compile(r"\bTF_CLI_ARGS(?:_init)?\b")
-_INIT_COMMAND_LIST: Final = "get_terraform_commands_that_need_input"
-"""The only one of Terragrunt's command lists that has `init`."""
+INIT_COMMAND_LIST: Final = re.compile(r"\b(?:get_terraform_commands_that_need_input|accept_input)\b")
+"""The only one of Terragrunt's command lists that has `init`, as a function and as a field of `commands`."""
+_PRECEDENCE_SETTINGS: Final = ("kind", "nullable")
+"""The arguments of a `variables` block that decide whether an input wins over a variable file or a default."""
 
 
 def _list_extra_arguments(scopes: Sequence[Scope]) -> list[tuple[Scope, Block]]:
@@ -58,7 +60,7 @@ def iter_upgrade_arguments(
 
 
 def _has_init(definitions: Sequence[str]) -> bool:
-    return "init" in _iter_strings(definitions) or any(_INIT_COMMAND_LIST in text for text in definitions)
+    return "init" in _iter_strings(definitions) or any(map(INIT_COMMAND_LIST.search, definitions))
 
 
 def _iter_strings(expressions: Sequence[str]) -> Iterator[str]:
@@ -67,11 +69,19 @@ def _iter_strings(expressions: Sequence[str]) -> Iterator[str]:
         yield from map(to_partial_string, list_term_values(expression, lambda *_: None))
 
 
-def find_input(scope: Scope, name: str) -> str | None:
-    """Return one value of a file's `inputs`, an empty string if the file does not set it, or None if it is unknown."""
-    if not scope.body.get_values("inputs"):
-        return ""
-    inputs = scope.evaluate(scope.body, "inputs")
+def list_input_bodies(scope: Scope) -> list[Body]:
+    """Return the bodies that have `inputs`: the file's own, and those of its `variables` blocks."""
+    bodies = (scope.body, *(block.body for block in scope.body.get_blocks("variables")))
+    return [body for body in bodies if body.get_values("inputs")]
+
+
+def list_precedence_settings(body: Body) -> tuple[Attribute, ...]:
+    return tuple(attribute for attribute in body.attributes if attribute.name in _PRECEDENCE_SETTINGS)
+
+
+def find_input(scope: Scope, body: Body, name: str) -> str | None:
+    """Return one value of a body's `inputs`, an empty string if the body does not set it, or None if it is unknown."""
+    inputs = scope.evaluate(body, "inputs")
     if not isinstance(inputs, LazyObject):
         return None
     if inputs.names is not None and name not in inputs.names:
@@ -79,9 +89,9 @@ def find_input(scope: Scope, name: str) -> str | None:
     return to_string(get_attribute(inputs, name))
 
 
-def isolate_input(scope: Scope, name: str) -> Attribute:
-    """Return a file's `inputs`, reduced to one value if possible. Most changes edit some other input."""
-    inputs = next(attribute for attribute in scope.body.attributes if attribute.name == "inputs")
+def isolate_input(body: Body, name: str) -> Attribute:
+    """Return a body's `inputs`, reduced to one value if possible. Most changes edit some other input."""
+    inputs = next(attribute for attribute in body.attributes if attribute.name == "inputs")
     return dataclasses.replace(inputs, expression=find_member(inputs, name) or inputs.expression)
 
 

@@ -25,6 +25,10 @@ def place(source: str, extra: str = "", kind: str = "unit") -> str:
     return f'{kind} "a" {{\n  source = "{source}"\n  path = "a"\n{extra}}}\n'
 
 
+def declare_value(settings: str) -> str:
+    return f'values {{\n  value "v" {{\n    {settings}\n  }}\n}}\n'
+
+
 def autoinclude(body: str) -> str:
     return f"autoinclude {{\n{body}}}\n"
 

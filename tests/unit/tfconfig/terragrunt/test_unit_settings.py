@@ -12,6 +12,7 @@ from builders.configurations.stacks import (
     STACK,
     VALUES,
     autoinclude,
+    declare_value,
     inspect,
     place,
     read_constraints,
@@ -29,6 +30,10 @@ CATALOG = {
 FEATURE = 'feature "f" {\n  default = "EDITED"\n}\nfeature "other" {\n  default = "UNRELATED"\n}\n'
 VARIABLES = 'v = "EDITED"\nother = "UNRELATED"\n'
 COMPUTED_CALL = variable('default = "a"') + call("./${var.v}")
+
+
+def variables(inputs: str, kind: str = "env") -> str:
+    return f'variables {{\n  kind = "{kind}"\n  inputs = {inputs}\n}}\n'
 
 
 def extra_arguments(settings: str, commands: str = '["init"]') -> str:
@@ -111,6 +116,16 @@ def test_generated_directory_is_empty_in_a_revision_without_its_unit(tmp_path: P
             "root.hcl": 'inputs = { a = "UNRELATED" }',
         },
         {MAIN: COMPUTED_CALL, UNIT: INCLUDE, "root.hcl": 'inputs = f({ v = "EDITED" })\n'},
+        {MAIN: COMPUTED_CALL, UNIT: variables('{ a = "UNRELATED" }') + variables('{ v = "EDITED" }')},
+        {MAIN: COMPUTED_CALL, UNIT: INCLUDE, "root.hcl": variables('{ v = f("EDITED"), a = "UNRELATED" }')},
+        {MAIN: COMPUTED_CALL, UNIT: variables("{ v = 1 }", "EDITED") + variables("{ a = 1 }", "UNRELATED")},
+        {MAIN: COMPUTED_CALL, UNIT: "", STACK: place("./app", autoinclude(variables('{ v = "EDITED" }')))},
+        {
+            UNIT: unit('read_terragrunt_config("../env.hcl").variables[0].inputs.v'),
+            "live/env.hcl": variables('{ v = "EDITED" }'),
+        },
+        {UNIT: declare_value('default = "EDITED"') + unit("values.v"), "live/app/terragrunt.values.hcl": "v = null"},
+        {UNIT: declare_value('type = object({ a = optional(string, "EDITED") })\ndefault = {}') + unit("values.v.a")},
         {MAIN: COMPUTED_CALL, UNIT: "", "live/app/terraform.tfvars": VARIABLES, "live/app/encrypted.tfvars": "{"},
         {"module/main.tf": COMPUTED_CALL, UNIT: unit('"../../module"'), "module/a.auto.tfvars": VARIABLES},
         {MAIN: COMPUTED_CALL, UNIT: generate('v = "EDITED"\n', "a.auto.tfvars")},
@@ -179,6 +194,8 @@ def test_ignored_values_are_not_used(tmp_path: Path, files: dict[str, str]) -> N
     [
         (extra_arguments('arguments = ["-input=false", "-upgrade"]'), True),
         (extra_arguments('arguments = ["--upgrade=true"]', "get_terraform_commands_that_need_input()"), True),
+        (extra_arguments('arguments = ["-upgrade"]', "commands.accept_input"), True),
+        (extra_arguments('arguments = ["-upgrade"]', "commands.accept_vars"), False),
         (extra_arguments("arguments = concat(local.v, [])") + local('["-upgrade"]'), True),
         (extra_arguments('arguments = ["-upgrade"]', "local.v") + local('["plan", "init"]'), True),
         (extra_arguments('env_vars = { TF_CLI_ARGS_init = "-no-color -upgrade" }'), True),
