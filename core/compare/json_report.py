@@ -32,6 +32,12 @@ class AtRegistryJson(Struct, frozen=True, kw_only=True):
     """Null if the registry does not list platforms."""
     signers: list[HexDigits]
     """Fingerprints of the primary keys with accepted signatures."""
+    problems: list[ProblemJson]
+    """The release's faults at this registry, such as a stale checksum or a deleted package. Any fault fails."""
+    unusable_packages: list[str]
+    """The listed platforms whose packages are missing, or are rejected by `init`."""
+    failed_downloads: list[str]
+    """The platforms whose packages could not be downloaded for another reason, such as an outage."""
 
     @classmethod
     def from_release(cls, release: RegistryRelease) -> Self:
@@ -41,6 +47,9 @@ class AtRegistryJson(Struct, frozen=True, kw_only=True):
             detail=release.detail,
             platforms=None if release.platforms is None else encode_platforms(release.platforms),
             signers=sorted(release.signers),
+            problems=[ProblemJson.from_problem(fault) for fault in release.faults],
+            unusable_packages=encode_platforms(package.platform for package in release.unusable_packages),
+            failed_downloads=encode_platforms(package.platform for package in release.failed_downloads),
         )
 
 
@@ -91,7 +100,7 @@ class RegistryComparisonJson(Struct, frozen=True, kw_only=True):
     """The provider address in the lock file."""
     version: str
     exit_code: ExitCode
-    """0: identical. 1: different. 3: incomplete."""
+    """0: identical. 1: different or broken. 3: incomplete."""
     first: AtRegistryJson
     second: AtRegistryJson
     there: Likeness
@@ -146,7 +155,7 @@ class RegistriesJson(Struct, frozen=True, kw_only=True):
     schema: Literal["lockwarden.registries/1"] = "lockwarden.registries/1"
     tool: ToolJson
     exit_code: ExitCode
-    """0: identical. 1: different. 2: unreadable lock file. 3: incomplete."""
+    """0: identical. 1: different or broken. 2: unreadable lock file. 3: incomplete."""
     lock_files: list[ComparedFileJson]
 
 

@@ -30,12 +30,15 @@ from lockwarden.core.compare.registry_comparison import (
     RegistryComparison,
     compare_registries,
 )
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import Observation
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 
@@ -181,3 +184,34 @@ def test_file_exit_code_is_worst_or_incomplete_if_empty() -> None:
     assert file.exit_code is ExitCode.FINDINGS
     assert replace(file, comparisons=(same,)).exit_code is ExitCode.OK
     assert replace(file, comparisons=()).exit_code is ExitCode.INCOMPLETE
+
+
+def with_problem(code: ProblemCode, severity: Severity, cause: Cause | None = None) -> SourceResult:
+    return replace(BOTH, problems=(Problem(code=code, severity=severity, message="a fault", cause=cause),))
+
+
+def with_package(**facts) -> SourceResult:
+    return replace(BOTH, packages=(BOTH.packages[0], replace(BOTH.packages[1], **facts)))
+
+
+GONE = Cause(code=ProblemCode.HTTP_STATUS, stage=Stage.PACKAGE, status=404)
+
+
+@pytest.mark.parametrize(
+    ("damaged", "expected"),
+    [
+        (with_problem(ProblemCode.SHASUM_CONTRADICTS_SUMS, Severity.ERROR), ExitCode.FINDINGS),
+        (with_problem(ProblemCode.PACKAGE_SIZE_DIFFERS, Severity.ERROR), ExitCode.FINDINGS),
+        (with_problem(ProblemCode.HTTP_STATUS, Severity.WARNING, GONE), ExitCode.FINDINGS),
+        (with_package(outcome=Outcome.NOT_THERE), ExitCode.FINDINGS),
+        (with_package(client_refusal="another file name"), ExitCode.FINDINGS),
+        (with_package(outcome=Outcome.NO_ANSWER, cause=replace(GONE, status=503)), ExitCode.INCOMPLETE),
+        (with_problem(ProblemCode.SIGNING_KEY_EXPIRED, Severity.WARNING), ExitCode.OK),
+        (replace(BOTH, packages=(*BOTH.packages, package(WINDOWS, outcome=Outcome.NOT_THERE))), ExitCode.OK),
+    ],
+    ids=["stale", "size", "deleted", "no metadata", "rejected", "outage", "warning", "platform that neither lists"],
+)
+def test_equal_checksums_do_not_hide_a_broken_release(damaged: SourceResult, expected: ExitCode) -> None:
+    for sides in ((damaged, BOTH), (BOTH, damaged), (damaged, damaged)):
+        comparison = compare(*sides, *AMD)
+        assert (comparison.differs, comparison.exit_code) == (False, expected)
