@@ -47,12 +47,30 @@ def iter_downloaded_sources(
     """Terragrunt copies a source to CACHE/UNIT/SOURCE, where the last two names are hashes."""
     if shared_cache := environ.get("TG_DOWNLOAD_DIR") or environ.get("TERRAGRUNT_DOWNLOAD") or download_directory:
         # The repository can name any `download_dir`, but the hash of the unit's path leads only to its own copies.
-        digest = hashlib.sha1(os.fsencode(os.path.realpath(unit)), usedforsecurity=False).digest()
-        yield from _list_directories(unit / shared_cache / base64.urlsafe_b64encode(digest).decode().rstrip("="))
+        for path in _list_spellings(unit, environ):
+            digest = hashlib.sha1(os.fsencode(path), usedforsecurity=False).digest()
+            name = base64.urlsafe_b64encode(digest).decode().rstrip("=")
+            yield from _list_directories(Path(os.path.normpath(path / shared_cache), name))
         return
     # In a container, the unit has another path and so another hash.
     for directory in _list_directories(unit / TERRAGRUNT_CACHE):
         yield from _list_directories(directory)
+
+
+def _list_spellings(unit: Path, environ: Mapping[str, str]) -> list[Path]:
+    """Return the unit's real path, and its paths through the symlinks in the shell's working directory.
+
+    Terragrunt hashes the path that the shell shows, without resolving symlinks.
+    """
+    real_unit = Path(os.path.realpath(unit))
+    spellings = [real_unit]
+    shown = Path(os.path.normpath(environ.get("PWD", "")))
+    if shown.is_absolute():
+        for directory in (shown, *shown.parents):
+            real_directory = os.path.realpath(directory)
+            if real_unit.is_relative_to(real_directory):
+                spellings.append(directory / real_unit.relative_to(real_directory))
+    return list(dict.fromkeys(spellings))
 
 
 def _find_working_directory(source: Path, providers: Path) -> Path | None:

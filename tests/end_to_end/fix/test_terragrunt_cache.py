@@ -287,3 +287,22 @@ def test_terragrunt_keeps_the_upgrade_and_the_local_state(project, tmp_path, has
         run_terragrunt_init(project, unit, mirror)
         assert project.read_lock(unit) == project.render(release)
     assert all(state.exists() for state in states)
+
+
+@pytest.mark.needs("terragrunt")
+@pytest.mark.needs("terraform")
+def test_shared_cache_is_found_through_the_symlink_that_the_shell_shows(project, tmp_path_factory):
+    outside = tmp_path_factory.mktemp("outside")
+    (outside / "link").symlink_to(project.directory)
+    project.copy_package("old", outside / "mirror")
+    add_unit(project, "app", "", PLANTED_ZH)
+    add_unit(project, "db")
+    project.lockwarden.environment.update(TG_DOWNLOAD_DIR=str(outside / "cache"), PWD=str(outside / "link/app"))
+    run_terragrunt_init(project, "app", outside / "mirror")
+    (copy,) = (outside / "cache").rglob(LOCK_FILE)
+    assert PLANTED_ZH in copy.read_text()
+
+    project.lockwarden.environment["PWD"] = str(outside / "link/db")
+    project.lockwarden.run("fix", "../app", folder=project.directory / "db", expected=0)
+    assert copy.read_text() == project.read_lock("app")
+    assert PLANTED_ZH not in copy.read_text()
