@@ -8,7 +8,7 @@ from functools import cache
 from typing import Final
 
 from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY
 
 _HASHICORP_TYPES: Final = """
     ad archive assert aws awscc azuread azurerm azurestack boundary cloudinit consul dns external google google-beta
@@ -33,12 +33,16 @@ _OTHER_PROVIDERS: Final = """
     snowflakedb/snowflake spacelift-io/spacelift splunk-terraform/signalfx spotinst/spotinst statuscakedev/statuscake
     sumologic/sumologic sysdiglabs/sysdig tailscale/tailscale telmate/proxmox temporalio/temporalcloud
     tencentcloudstack/tencentcloud terraform-provider-openstack/openstack vancluever/acme venafi/venafi vmware/avi
-    vmware/nsxt vmware/vcd vmware/vsphere vultr/vultr yandex-cloud/yandex
+    vmware/nsxt vmware/vcd vmware/vsphere vultr/vultr
 """
+_ONLY_FOR_TERRAFORM: Final = ("yandex-cloud/yandex",)
+"""OpenTofu's registry does not have these."""
 
 
 @cache
 def list_well_known_providers() -> frozenset[ProviderAddress]:
-    """Return each provider's address in both public registries."""
+    """Return each provider's address in the public registries that have it."""
     names = [*(f"hashicorp/{name}" for name in _HASHICORP_TYPES.split()), *_OTHER_PROVIDERS.split()]
-    return frozenset(ProviderAddress.parse(f"{host}/{name}") for host in DEFAULT_REGISTRIES for name in names)
+    addresses = [f"{host}/{name}" for host in DEFAULT_REGISTRIES for name in names]
+    addresses += (f"{TERRAFORM_REGISTRY}/{name}" for name in _ONLY_FOR_TERRAFORM)
+    return frozenset(map(ProviderAddress.parse, addresses))

@@ -127,7 +127,8 @@ def test_release_must_not_lack_a_signature_that_others_have(known: Precedents, e
         (AWS, HASHICORP.fingerprint, None),
         (AWS, STRANGER, FAILS),
         (AWS, ALPHA_TEST, FAILS),
-        (TOFU_AWS, ALPHA_TEST, None),
+        (TOFU_AWS, OPENTOFU.fingerprint, None),
+        (TOFU_AWS, ALPHA_TEST, FAILS),
         (TOFU_OCI, STRANGER, None),
     ],
 )
