@@ -119,6 +119,18 @@ def test_same_packages_without_a_key_pass_with_a_warning(project: Project) -> No
     assert (strict.code, NO_KEY in list_codes(strict.out)) == (1, True)
 
 
+def test_unsigned_upgrade_in_a_move_names_the_command_that_restores_the_version(project: Project) -> None:
+    for name in ("old", "new"):
+        project.releases[f"unsigned {name}"] = replace(project.releases[name], address=NEW_ADDRESS, offered=())
+    project.releases["moved"] = project.releases["unsigned new"]
+    project.publish("old", "unsigned old", "moved")
+    move(project)
+    (command,) = list_commands(project.check(BASE, expected=1).out, "upgrade")
+    project.lockwarden.run(*command, folder=project.directory, expected=0)
+    assert f'"{NEW_ADDRESS}" {{\n  version = "1.0.0"' in project.lock_file.read_text()
+    assert list_codes(project.check(BASE).out) == [CLIENT_CHANGED, SKIPPED]
+
+
 @pytest.mark.parametrize(("name", "code"), [("linux replaced", SWAPPED), ("new", WEAKER)])
 def test_other_packages_without_a_key_fail(project: Project, name: str, code: str) -> None:
     publish_for_tofu(project, name, has_key=False)
