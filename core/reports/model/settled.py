@@ -16,24 +16,30 @@ from lockwarden.core.values.platforms import current_platform
 
 def has_merged_approvals(review: Review, provider: ProviderReview) -> bool:
     """Return whether the entry passes, and neither it nor its approvals are part of the change under review."""
+    # A reviewer must see what a change starts to rely on.
+    if provider.changes or not passes_with_merged_approvals(review, provider):
+        return False
+    head = review.context.committed
+    return _is_compared_with_base(review.context) or head is None or not head.change.has_changed(provider.entry)
+
+
+def passes_with_merged_approvals(review: Review, provider: ProviderReview) -> bool:
+    """Return whether the entry passes, and none of its approvals is part of the change under review."""
     context = review.context
     if not context.approvals.records or provider.is_pending or provider.exit_code is not ExitCode.OK:
         return False
-
-    # A reviewer must see what a change starts to rely on.
-    if provider.changes:
-        return False
-    if context.has_base and not context.change.view_only:
+    if _is_compared_with_base(context):
         return all(file.commit for file in context.rules.approval_files)
     if provider.address in review.unmerged_approvals:
         return False
 
     # The TUI also compares the working tree with HEAD, and does so before it has read the branches.
     head = context.committed
-    if head is None:
-        return True
-    has_new_approval = not _list_approvals(provider, context) <= _list_approvals(provider, head)
-    return not has_new_approval and not head.change.has_changed(provider.entry)
+    return head is None or _list_approvals(provider, context) <= _list_approvals(provider, head)
+
+
+def _is_compared_with_base(context: ReviewContext) -> bool:
+    return context.has_base and not context.change.view_only
 
 
 def _list_approvals(provider: ProviderReview, context: ReviewContext) -> set[Approval]:

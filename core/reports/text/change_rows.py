@@ -19,9 +19,11 @@ from lockwarden.core.reports.model.upgrades import (
     list_constraint_changes,
     summarize_upgrade,
 )
+from lockwarden.core.reports.text.approved_releases import describe_approvals
 from lockwarden.core.reports.text.change_details import list_notes
 from lockwarden.core.reports.text.signers import Entries, describe_same_signer, describe_signer_change, describe_signers
 from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.listing.bumps import SignerChange
 from lockwarden.core.values import Platform
 from lockwarden.core.values.amounts import format_count, summarize_names
@@ -111,7 +113,16 @@ def _describe_result(group: ReleaseGroup, signer: str) -> str:
     """Name the problems, then the signer and the limits of the pass."""
     summary = summarize_release(group)
     problems = describe_problems(summary, group.root_count)
-    return "; ".join(filter(None, (problems, ", ".join((signer, *summary.caveats)))))
+    return "; ".join(filter(None, (problems, ", ".join((signer, *summary.caveats)), _describe_approvals(group))))
+
+
+def _describe_approvals(group: ReleaseGroup) -> str:
+    """A hash with a merged approval has no diagnostic, so its row must show that approval."""
+    # The entries of a variant have the same policy and result.
+    firsts = (variant.entries[0] for variant in group.variants)
+    entries = [(entry.review, entry.provider) for entry in firsts if entry.provider is not None]
+    passing = [(review, provider) for review, provider in entries if provider.exit_code is ExitCode.OK]
+    return describe_approvals([(review, provider) for review, provider in passing if provider.approved_count])
 
 
 def describe_problems(summary: Summary, root_count: int, *, name_roots: bool = False) -> str:
@@ -158,4 +169,5 @@ def _describe_edit(group: ReleaseGroup) -> str:
         parts.append("hashes added")
     if constraints := list_constraint_changes(group):
         parts.append(describe_constraint_changes(constraints))
-    return ", ".join((*parts, *summary.caveats)) or "edited"
+    text = ", ".join((*parts, *summary.caveats)) or "edited"
+    return "; ".join(filter(None, (text, _describe_approvals(group))))
