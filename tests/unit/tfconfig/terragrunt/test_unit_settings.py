@@ -149,6 +149,11 @@ def test_generated_directory_is_empty_in_a_revision_without_its_unit(tmp_path: P
         },
         {MAIN: COMPUTED_CALL + cloud("version = var.v"), "live/app/terraform.tfvars": VARIABLES},
         {MAIN: cloud('channel = "EDITED"')},
+        {
+            UNIT: 'include "a" {\n  path = "parent.hcl"\n}\n',
+            "live/app/parent.hcl": unit("f(path.include)"),
+            STACK: place("./app").replace('path = "a"', 'path = f("EDITED")'),
+        },
         {MAIN: "", UNIT: "terraform {\n  overlay = local.v\n}\n" + f"locals {{\n{VARIABLES}}}\n"},
         {MAIN: "", UNIT: "", STACK: place("./app", 'patch {\n  inner {\n    a = "EDITED"\n  }\n}\n')},
         {
