@@ -35,7 +35,7 @@ from lockwarden.core.system.processes import ProcessLimits, find_program, get_se
 from lockwarden.core.values.errors import ToolError
 
 if TYPE_CHECKING:
-    from lockwarden.core.git.model import Entry, Revision
+    from lockwarden.core.git.model import Entry, PastRevision, Revision
     from lockwarden.core.system.persistent_process import PersistentProcess
 
 _INHERITED_VARIABLES: Final = (
@@ -95,6 +95,8 @@ class Git(Struct, frozen=True, kw_only=True):
     """Recursive file listings by commit ID."""
     mainlines: dict[tuple[str, bytes], tuple[Revision, ...]] = msgspec.field(default_factory=dict)
     """First-parent history by starting commit and filename."""
+    file_versions: dict[tuple[str, bytes, int], tuple[PastRevision, ...]] = msgspec.field(default_factory=dict)
+    """A file's distinct versions by starting commit, path and limit. Each entry of a lock file may need them."""
     settings: dict[str, bytes] = msgspec.field(default_factory=dict)
     """Repository configuration values by key."""
     outputs: dict[tuple[str, ...], bytes] = msgspec.field(default_factory=dict)

@@ -65,6 +65,13 @@ def list_earlier_versions(
         path = source
     if b"\n" in path:
         return ()  # A newline would terminate the cat-file request.
+    key = (start, path, limit)
+    if key not in git.file_versions:
+        git.file_versions[key] = _look_up_versions(git, start, path, limit)
+    return git.file_versions[key]
+
+
+def _look_up_versions(git: Git, start: str, path: bytes, limit: int) -> tuple[PastRevision, ...]:
     name, operation = os.fsdecode(path), f"read the history of commit {start[:12]}"
     commits = _get_mainline_commits(git, start, path.rpartition(b"/")[2])
     by_blob: dict[str, PastRevision] = {}

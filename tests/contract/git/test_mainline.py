@@ -79,6 +79,26 @@ def test_commit_list_is_shared_by_files_with_same_name(work: WorkTree) -> None:
     assert len(repository.git.mainlines) == 1
 
 
+def test_each_file_is_looked_up_once(work: WorkTree, monkeypatch: pytest.MonkeyPatch) -> None:
+    paths = [f"{number}/{LOCK}" for number in range(2)]
+    for version in ("h1:1", "h1:2"):
+        for path in paths:
+            commit_lock_file(work, path, version, subject=f"{path} {version}")
+    repository = work.repository()
+    names: list[str] = []
+    look_up = repository.git.reader.look_up
+
+    def record(git, batch, **options):
+        names.extend(name for name in batch if name.endswith(LOCK))
+        return look_up(git, batch, **options)
+
+    monkeypatch.setattr(repository.git.reader, "look_up", record)
+    for path in paths * 3:
+        assert [found for _, found in list_versions(work, path, repository=repository)] == [path, path]
+    assert len(names) == len(set(names)) == 8
+    assert len(list_versions(work, paths[0], limit=1, repository=repository)) == 1
+
+
 def test_commit_limit_applies(work: WorkTree, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("lockwarden.core.git.mainline.MAX_MAINLINE_COMMITS", 2)
     for number in range(4):
