@@ -3,6 +3,8 @@
 import io
 import json
 import re
+from collections.abc import Iterator
+from itertools import batched
 from typing import Any, Final
 
 import msgspec
@@ -12,6 +14,9 @@ from lockwarden.core.values.hints import encode_hint
 Json = dict[str, Any]
 _ENCODER: Final = msgspec.json.Encoder(enc_hook=encode_hint)
 _NOT_ASCII: Final = re.compile(rb"[\x80-\xff]+")
+MAX_PIECE_BYTES: Final = 16 * 1024
+_PIECES_PER_STEP: Final = 512
+_CLOSING: Final = {"[": "]", "{": "}"}
 
 
 def _escape(match: re.Match[bytes]) -> bytes:
@@ -31,11 +36,42 @@ def format_json(document: object) -> str:
         json.dump(msgspec.to_builtins(document, enc_hook=encode_hint), indented, indent=2, ensure_ascii=True)
         return indented.getvalue().replace("\x7f", "\\u007f").replace("##", "#\\u0023") + "\n"
 
-    # A report can have 50 MB. Escape it before it is indented, and as bytes, because `str` needs up to four times that.
+    if len(compact) <= MAX_PIECE_BYTES:
+        return _indent(compact) + "\n"
+
+    # A report can have 50 MB. CPython extends this string in place, whereas `join` or `decode` needs a second copy.
+    text = ""
+    for pieces in batched(_iter_pieces(msgspec.Raw(compact), "\n"), _PIECES_PER_STEP, strict=False):
+        text += "".join(pieces)
+    text += "\n"
+    return text
+
+
+def _iter_pieces(value: msgspec.Raw, newline: str) -> Iterator[str]:
+    """Indent a large list or object one member at a time. `newline` includes the value's own indentation."""
+    opening = chr(memoryview(value)[0])
+    if len(value) <= MAX_PIECE_BYTES or opening not in _CLOSING:
+        yield _indent(bytes(value)).replace("\n", newline)
+        return
+    inner_newline = f"{newline}  "
+    separator = opening
+    for label, member in _split_members(value, is_object=opening == "{"):
+        yield f"{separator}{inner_newline}{label}"
+        yield from _iter_pieces(member, inner_newline)
+        separator = ","
+    yield f"{newline}{_CLOSING[opening]}"
+
+
+def _split_members(value: msgspec.Raw, *, is_object: bool) -> list[tuple[str, msgspec.Raw]]:
+    """Return each member's key and colon, if it has one, and a view of its value."""
+    if not is_object:
+        return [("", element) for element in msgspec.json.decode(value, type=list[msgspec.Raw])]
+    members = msgspec.json.decode(value, type=dict[str, msgspec.Raw])
+    return [(f"{_indent(_ENCODER.encode(key))}: ", member) for key, member in members.items()]
+
+
+def _indent(compact: bytes) -> str:
     if not compact.isascii():
         compact = _NOT_ASCII.sub(_escape, compact)
     compact = compact.replace(b"\x7f", b"\\u007f").replace(b"##", b"#\\u0023")
-    encoded = msgspec.json.format(compact, indent=2)
-    del compact
-    encoded += b"\n"
-    return encoded.decode()
+    return msgspec.json.format(compact, indent=2).decode()
