@@ -16,6 +16,7 @@ from lockwarden.core.signing.ssh.errors import MalformedError
 from lockwarden.core.signing.ssh.ssh_keys import SshKey, parse_ssh_key_fields
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.late_patterns import LazyPattern
+from lockwarden.core.values.text_encoding import decode_unicode
 
 MAX_BYTES: Final = 256 * 1024
 """Maximum file size. A typical entry has a few hundred bytes."""
@@ -76,12 +77,12 @@ NO_SIGNERS: Final = AllowedSigners()
 def read_allowed_signers(data: bytes, *, path: str, zone: tzinfo | None = None) -> AllowedSigners:
     """Parse an allowed signers file. Times without a `Z` suffix are in `zone`, which defaults to local time.
 
-    Invalid lines are listed in `ignored`. Raises MalformedError if the file is too large or not UTF-8.
+    Invalid lines are listed in `ignored`. Raises MalformedError if the file is too large or not Unicode.
     """
     if len(data) > MAX_BYTES:
         raise MalformedError(f"{path} is larger than the limit of {MAX_BYTES} bytes")
     try:
-        text = data.decode()
+        text = decode_unicode(data)  # As in OpenSSH, a carriage return does not end a comment.
     except UnicodeDecodeError as error:
         raise MalformedError(f"{path} is not valid UTF-8") from error
     signers: list[AllowedSigner] = []

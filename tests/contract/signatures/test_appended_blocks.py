@@ -72,3 +72,18 @@ def test_later_copy_adds_its_newer_self_signature(gpg_program, tmp_path):
     text = FIRST + block(PRIMARY, packet(13, USER_ID), KEY.certificate(USER_ID, created=SIGNED + 1))
     parts = read_gpg_key(text.encode(), environ={"PATH": str(gpg_program.parent)}, directory=tmp_path).validity
     assert max(part.self_signed_at.timestamp() for part in parts) == SIGNED + 1
+
+
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("appended", [block(REVOCATION), "\ufeff" + block(REVOCATION)])
+def test_file_from_powershell_is_read_whole(encoding, appended, gpg_program, tmp_path):
+    data = f"\ufeff\u0915\u0941\u0902\u091c\u0940\n{FIRST}{appended}".replace("\n", "\r\n").encode(encoding)
+    key_file = read_gpg_key(data, environ={"PATH": str(gpg_program.parent)}, directory=tmp_path)
+    assert not key_file.is_partly_read
+    assert {part.fingerprint for part in key_file.validity if part.revoked} == BOTH
+
+
+@pytest.mark.parametrize("appended", [block(REVOCATION).encode(), b"\n" + block(REVOCATION).encode(), REVOCATION])
+def test_other_encoding_after_utf16_is_reported(appended, gpg_program, tmp_path):
+    data = FIRST.encode("utf-16") + appended
+    assert read_gpg_key(data, environ={"PATH": str(gpg_program.parent)}, directory=tmp_path).is_partly_read

@@ -231,3 +231,13 @@ def test_invalid_signer_rule_is_reported(text: str, message: str, hint: str) -> 
 def test_pem_must_contain_one_public_key(data: bytes, reason: str) -> None:
     with pytest.raises(InputError, match=reason):
         decode_pem_public_key(data)
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-8-sig"])
+def test_files_saved_on_windows_are_read(encoding: str) -> None:
+    def read_converted(name: str) -> bytes:
+        return read_named_file(name).decode().replace("\n", "\r\n").encode(encoding)
+
+    policy = read_policy((KEY + IDENTITY).encode(), path="policy.hcl", folder=Path("/srv"), named_file=read_converted)
+    assert decode_pem_public_key(policy.other_keys[0].public_key) == base64.b64decode(SPKI)
+    assert policy.identities[0].trusted_root == b"{}"

@@ -140,3 +140,9 @@ def test_pattern_matching_follows_openssh(text: str, patterns: tuple[str, ...], 
 
 def test_pattern_matching_avoids_exponential_backtracking() -> None:
     assert not matches_patterns("a" * 5_000, ("*a" * 40 + "b",))
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-8-sig"])
+def test_file_saved_on_windows_is_read(encoding: str) -> None:
+    text = f"ada {NAMESPACES} {ED.public}\r\n# retired\rbob {NAMESPACES} {OTHER.public}\r\n"
+    assert [signer.principals for signer in read_allowed_signers(text.encode(encoding), path="l").signers] == [("ada",)]
