@@ -11,6 +11,8 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.hcl.identifiers import NAME_CHARACTER, measure_identifier
+
 _SURROGATES: Final = "\ud800-\udfff"
 """These stand for bytes that are not UTF-8."""
 _MAX_PIECES: Final = 4096
@@ -23,11 +25,12 @@ _TOKEN: Final = re.compile(
       | (?P<comment>/\*)
       | (?P<string>"(?>{_PLAIN}){{0,{_MAX_PIECES}}}+")
       | (?P<quote>")
-      | (?P<name>[^\W\d][\w-]*)
+      | (?P<name>[A-Za-z_][A-Za-z0-9_-]*+(?![^\x00-\x7f]))
       | (?P<number>[0-9]+(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?)
-      | (?P<heredoc><<-?[^\W\d][\w-]*\r?\n)
+      | (?P<heredoc><<-?(?![0-9-])(?P<anchor>{NAME_CHARACTER}++)\r?\n)
       | (?P<mark>[{{}}\[\](),]|=(?![=>]))
       | (?P<operator>==|=>|!=|<=|>=|&&|\|\||::|\.\.\.|[-+*/%!<>?:.~])
+      | (?P<unicode_name>{NAME_CHARACTER}++)
       | (?P<end>\Z)
     )""",
     re.VERBOSE,
@@ -127,7 +130,11 @@ class NativeLexer(ABC):
                     return self._scan_quoted(start, depth)
                 case "comment":
                     position = self._find_comment_end(start)
+                case "unicode_name":
+                    self._check_name(start, end)
+                    return Token(TokenKind.NAME, start, end)
                 case _:
+                    self._check_name(*match.span("anchor"))
                     return Token(TokenKind.HEREDOC, start, self._find_heredoc_end(start, end, depth))
 
     def find_literal_end(self, position: int) -> int:
@@ -152,6 +159,12 @@ class NativeLexer(ABC):
             if braces > self.max_depth:
                 raise self._build_fault(Fault.NESTED_TOO_DEEPLY, token.start)
         return position
+
+    def _check_name(self, start: int, end: int) -> None:
+        """No other token starts with a character beyond ASCII, so one that cannot be in the name is an error."""
+        valid_end = start + measure_identifier(self.text[start:end])
+        if valid_end < end:
+            raise self._build_fault(Fault.INVALID_CHARACTER, valid_end)
 
     def _find_comment_end(self, start: int) -> int:
         closing = self.text.find("*/", start + 2)

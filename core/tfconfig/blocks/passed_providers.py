@@ -4,10 +4,12 @@ import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from lockwarden.core.hcl.identifiers import NAME_CHARACTER
 from lockwarden.core.tfconfig.blocks.calls import ChildModule
 
 _COMMENT: Final = re.compile(r"(?:#|//)[^\n]*|/\*.*?(?:\*/|\Z)", re.DOTALL)
-_PAIR: Final = re.compile(r"(?<![\w.-])([\w-]+)(\.[\w-]+)?[ \t]*[=:][ \t]*([\w-]+)")
+_NAME: Final = f"{NAME_CHARACTER}++"
+_PAIR: Final = re.compile(rf"(?<!\.)(?<!{NAME_CHARACTER})({_NAME})(\.{_NAME})?[ \t]*[=:][ \t]*({_NAME})")
 
 
 class PassedNames(NamedTuple):

@@ -5,9 +5,10 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.hcl.identifiers import NAME_CHARACTER
 from lockwarden.core.tfconfig.parsing.syntax import Attribute, Text
 
-_TOKEN: Final = re.compile(r'"(?>[^"\\]|\\.)*+"?|[\[\]]|[\w-]+')
+_TOKEN: Final = re.compile(rf'"(?>[^"\\]|\\.)*+"?|[\[\]]|{NAME_CHARACTER}+')
 
 
 class ResourceAddress(Struct, frozen=True, kw_only=True):

@@ -1,7 +1,8 @@
 """Parse a JSON configuration into the same syntax tree as native HCL.
 
 In JSON, only the context distinguishes a block from an attribute. Unlike most JSON parsers, HCL keeps duplicate keys,
-and so does this module.
+and so does this module. Generated files are large, so the tree is built straight from the text, and leaves out the
+arguments of resources that do not select a provider.
 """
 
 import json
@@ -14,7 +15,7 @@ from lockwarden.core.tfconfig.parsing.syntax import (
     Attribute,
     Block,
     Body,
-    Span,
+    ParserLimitProblem,
     Table,
     Text,
     UnreadableProblem,
@@ -44,103 +45,143 @@ _LABELS: Final[Mapping[str, Mapping[str, int]]] = {
     "run": {"module": 0},
 }
 """Label counts of the block types that affect requirements, by parent block type."""
+_RESOURCE_BLOCKS: Final = frozenset({"resource", "data", "ephemeral", "action", "list", "import"})
+_PROVIDER_ARGUMENTS: Final = frozenset({"provider", "to"})
+"""The arguments of those blocks that select a provider."""
+_COMMENT: Final = "//"
+_EMPTY_BODY: Final = Body()
+_SEPARATORS: Final = re.compile(r"[ \t\r\n,:]*+")
 
 
-_TOKEN: Final = re.compile(r'"(?>[^"\\\n]|\\.)*+"(?P<colon>\s*:)?|[{}\n]')
+def _discard(_value: object) -> None:
+    return None
 
 
-class _Object(list[tuple[str, Any]]):
-    """A JSON object's pairs in order, with each key's line and each string value's span."""
-
-    locations: tuple[tuple[int, Span | None], ...] = ()
+_DECODER: Final = json.JSONDecoder(object_pairs_hook=_discard, parse_int=_discard, parse_float=_discard)
+"""Checks a value and finds its end. The result is of use only for a string."""
 
 
 def parse_json_body(text: str) -> Body:
     """Return the file's top-level body. Raises UnreadableProblem."""
-    locations = iter(_scan_locations(text))
-
-    def build_object(pairs: list[tuple[str, Any]]) -> _Object:
-        json_object = _Object(pairs)
-        json_object.locations = next(locations, ())
-        return json_object
-
     try:
         check_json_depth(text)
-        document = json.loads(text, object_pairs_hook=build_object)
-    except ValueError as error:
-        raise UnreadableProblem("invalid JSON", line=getattr(error, "lineno", 0)) from error
+        _DECODER.decode(text)
+    except json.JSONDecodeError as error:
+        raise UnreadableProblem("invalid JSON", line=error.lineno) from error
     except RecursionError as error:
-        raise UnreadableProblem("the JSON is nested too deeply") from error
-    return _build_body(document, "")
+        raise ParserLimitProblem("the JSON is nested too deeply") from error
+    return _read_body(_Cursor(text), "")
 
 
-def _scan_locations(text: str) -> list[tuple[tuple[int, Span | None], ...]]:
-    """Return each object's key locations, in the order that objects close and `object_pairs_hook` sees them."""
-    line = 1
-    colon_end = -1
-    stack: list[list[tuple[int, Span | None]]] = []
-    closed: list[tuple[tuple[int, Span | None], ...]] = []
-    for match in _TOKEN.finditer(text):
-        if match["colon"] and stack:
-            stack[-1].append((line, None))
-            colon_end = match.end()
-        elif match[0] == "{":
-            stack.append([])
-        elif match[0] == "}" and stack:
-            closed.append(tuple(stack.pop()))
-        elif stack and stack[-1] and not text[colon_end : match.start()].strip() and match[0] != "\n":
-            stack[-1][-1] = (stack[-1][-1][0], match.span())
-        line += match[0].count("\n")
-    return closed
+class _Cursor:
+    """Moves forward through valid JSON. It always rests at a key, a value or a closing bracket."""
+
+    def __init__(self, text: str) -> None:
+        self._text = text
+        self._line, self._counted_until = 1, 0
+        self.position = 0
+        self.value_end = 0
+        self._move_past(0)
+
+    def is_at(self, start: str) -> bool:
+        return self._text.startswith(start, self.position)
+
+    def count_lines(self) -> int:
+        """Return the current line."""
+        if newlines := self._text.count("\n", self._counted_until, self.position):
+            self._line += newlines
+        self._counted_until = self.position
+        return self._line
+
+    def read_string(self) -> str:
+        value: str = self._decode()
+        return value
+
+    def skip_value(self) -> None:
+        self._decode()
+
+    def iter_elements(self) -> Iterator[None]:
+        """Stop at each element of a list, or once at any other value. The caller must read or skip it."""
+        if not self.is_at("["):
+            yield
+            return
+        self._move_past(self.position + 1)
+        while not self.is_at("]"):
+            yield
+        self._move_past(self.position + 1)
+
+    def iter_members(self) -> Iterator[tuple[str, int]]:
+        """Yield each key of an object, with its line. The caller must read or skip the value."""
+        if not self.is_at("{"):
+            raise UnreadableProblem("expected a JSON object")
+        self._move_past(self.position + 1)
+        while not self.is_at("}"):
+            line = self.count_lines()
+            yield self.read_string(), line
+        self._move_past(self.position + 1)
+
+    def _decode(self) -> Any:
+        value, end = _DECODER.raw_decode(self._text, self.position)
+        self._move_past(end)
+        return value
+
+    def _move_past(self, end: int) -> None:
+        separators = _SEPARATORS.match(self._text, end)
+        self.value_end = end
+        self.position = separators.end() if separators else end
 
 
-def _build_body(value: object, parent_type: str) -> Body:
+def _read_body(cursor: _Cursor, block_type: str) -> Body:
     attributes: list[Attribute] = []
     blocks: list[Block] = []
-    for name, member, (line, span) in _iter_members(value):
-        labels = _LABELS.get(parent_type, {}).get(name)
-        if labels is None:
-            constant = _convert_value(member)
-            attributes.append(Attribute(name, constant, line, span if isinstance(constant, Text) else None))
+    child_types = _LABELS.get(block_type, {})
+    for name, line in _iter_merged_members(cursor):
+        if name in child_types:
+            blocks += _iter_blocks(cursor, name, child_types[name], (), line)
+        elif block_type in _RESOURCE_BLOCKS and name not in _PROVIDER_ARGUMENTS:
+            cursor.skip_value()
         else:
-            blocks += _iter_blocks(name, member, labels, (), line)
+            start = cursor.position
+            value = _read_value(cursor)
+            span = (start, cursor.value_end) if isinstance(value, Text) else None
+            attributes.append(Attribute(name, value, line, span))
+    if not attributes and not blocks:
+        return _EMPTY_BODY
     return Body(tuple(attributes), tuple(blocks))
 
 
 def _iter_blocks(
-    type_: str, value: object, remaining_labels: int, labels: tuple[str, ...], line: int
+    cursor: _Cursor, type_: str, remaining_labels: int, labels: tuple[str, ...], line: int
 ) -> Iterator[Block]:
     if remaining_labels:
-        for name, member, (label_line, _) in _iter_members(value):
-            if name != "//":
-                yield from _iter_blocks(type_, member, remaining_labels - 1, (*labels, name), label_line)
+        for name, label_line in _iter_merged_members(cursor):
+            if name == _COMMENT:
+                cursor.skip_value()
+            else:
+                yield from _iter_blocks(cursor, type_, remaining_labels - 1, (*labels, name), label_line)
         return
-    for member in value if isinstance(value, list) and not isinstance(value, _Object) else [value]:
-        if member is not None:
-            yield Block(type_, labels, _build_body(member, type_), line)
+    for _ in cursor.iter_elements():
+        if cursor.is_at("null"):
+            cursor.skip_value()
+        else:
+            yield Block(type_, labels, _read_body(cursor, type_), line)
 
 
-def _iter_members(value: object) -> Iterator[tuple[str, object, tuple[int, Span | None]]]:
-    """Yield the key, value and location of each member of an object or list of objects."""
-    if isinstance(value, _Object):
-        yield from _iter_object_members(value)
-    elif isinstance(value, list):
-        for element in value:
-            if not isinstance(element, _Object):
-                raise UnreadableProblem("expected a JSON object")
-            yield from _iter_object_members(element)
-    elif value is not None:
-        raise UnreadableProblem("expected a JSON object")
+def _iter_merged_members(cursor: _Cursor) -> Iterator[tuple[str, int]]:
+    """Where HCL expects an object, it also accepts a list of objects, and null."""
+    if cursor.is_at("null"):
+        cursor.skip_value()
+        return
+    for _ in cursor.iter_elements():
+        yield from cursor.iter_members()
 
 
-def _iter_object_members(value: _Object) -> Iterator[tuple[str, object, tuple[int, Span | None]]]:
-    for (name, member), location in zip(value, value.locations, strict=True):
-        yield name, member, location
-
-
-def _convert_value(value: object) -> Value:
-    if isinstance(value, str):
-        return COMPUTED if "${" in value or "%{" in value else Text(value)
-    if isinstance(value, _Object):
-        return Table(tuple((name, _convert_value(member)) for name, member in value))
+def _read_value(cursor: _Cursor) -> Value:
+    if cursor.is_at('"'):
+        text = cursor.read_string()
+        return COMPUTED if "${" in text or "%{" in text else Text(text)
+    if cursor.is_at("{"):
+        entries = [(name, _read_value(cursor)) for name, _ in cursor.iter_members()]
+        return Table(tuple(entries))
+    cursor.skip_value()
     return COMPUTED

@@ -5,7 +5,7 @@ from enum import StrEnum
 from typing import Final, NamedTuple
 
 from lockwarden.core.hcl.native_lexer import Fault, NativeLexer, TokenKind
-from lockwarden.core.tfconfig.parsing.syntax import Span, UnreadableProblem
+from lockwarden.core.tfconfig.parsing.syntax import ParserLimitProblem, Span, UnreadableProblem
 from lockwarden.core.values.text_encoding import find_text_start
 
 MAX_DEPTH: Final = 64
@@ -22,9 +22,10 @@ _MESSAGES: Final = {
     Fault.UNCLOSED_STRING: "unterminated string",
     Fault.UNCLOSED_INTERPOLATION: "unterminated template expression",
 }
+_LIMITS: Final = frozenset({Fault.TOO_MANY_TOKENS, Fault.NESTED_TOO_DEEPLY})
 
 _SIMPLE_STRING: Final = r'''"(?>[^"\\$%\n]++|\\.|\$\{[^{}"\#/<]*+\})*+"'''
-_OUTLINE_ARGUMENT: Final = r"[ \t]*+(?:providers?|source|version|alias)[ \t]*+=(?![=>])"
+_OUTLINE_ARGUMENT: Final = r"[ \t]*+(?:providers?|source|version|alias|to|from)[ \t]*+=(?![=>])"
 _SKIPPABLE: Final = re.compile(
     rf"""(?>
         [^{{}}"\#/<\n]++ | \n(?!{_OUTLINE_ARGUMENT}) | {_SIMPLE_STRING} | (?:\#|//)[^\n]*+
@@ -145,12 +146,13 @@ class ConfigScanner(NativeLexer):
     def enter(self, depth: int) -> int:
         """Return the next nesting depth. Raises UnreadableProblem past the limit."""
         if depth >= MAX_DEPTH:
-            raise self.build_error(_MESSAGES[Fault.NESTED_TOO_DEEPLY])
+            raise self._build_fault(Fault.NESTED_TOO_DEEPLY, self._position)
         return depth + 1
 
     def _build_fault(self, fault: Fault, offset: int) -> UnreadableProblem:
         self._position = offset
-        return self.build_error(_MESSAGES[fault].format(max_tokens=self.max_tokens))
+        problem = ParserLimitProblem if fault in _LIMITS else UnreadableProblem
+        return problem(_MESSAGES[fault].format(max_tokens=self.max_tokens), line=self.line)
 
     def _note_string(self, start: int, end: int) -> None:
         self._position, self.last_string_span = end, (start, end)

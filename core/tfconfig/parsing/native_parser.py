@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from lockwarden.core.hcl.identifiers import NAME_CHARACTER
 from lockwarden.core.tfconfig.parsing.lexer import ConfigScanner, ConfigToken, ConfigTokenKind
 from lockwarden.core.tfconfig.parsing.syntax import COMPUTED, Attribute, Block, Body, Reference, Table, Text, Value
 
@@ -16,8 +17,9 @@ _LINE_ENDS: Final = frozenset({ConfigTokenKind.NEWLINE, ConfigTokenKind.END})
 _CLOSING_BRACE: Final = ConfigToken(ConfigTokenKind.MARK, "}")
 _CLOSES: Final = frozenset(_CLOSING.values())
 _SKIMMED_HEADER: Final = re.compile(
-    r"(?>[ \t\r\n]++|(?:#|//)[^\n]*+)*+(resource|data|module|provider|variable|output|locals|moved)"
-    r'(?: "([\w-]+)")?(?: "([\w-]+)")? \{'
+    r"(?>[ \t\r\n]++|(?:#|//)[^\n]*+)*+"
+    r"(resource|data|ephemeral|action|import|removed|module|provider|variable|output|locals|moved)"
+    rf'(?: "({NAME_CHARACTER}++)")?(?: "({NAME_CHARACTER}++)")? \{{'
 )
 _IRRELEVANT_BLOCKS: Final = frozenset({"variable", "output", "locals", "moved"})
 

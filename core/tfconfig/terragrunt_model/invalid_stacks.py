@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from lockwarden.core.tfconfig.parsing.files import ConfigurationFiles
 from lockwarden.core.tfconfig.parsing.names import GENERATED_STACK_DIRECTORY, STACK_FILE
-from lockwarden.core.tfconfig.parsing.syntax import UnreadableProblem
+from lockwarden.core.tfconfig.parsing.syntax import ParserLimitProblem, UnreadableProblem
 from lockwarden.core.tfconfig.unknowns.unread_parts import UnreadPart
 
 
@@ -33,13 +33,16 @@ def describe_invalid_stack(
     for file in {path, directory / STACK_FILE}:
         with suppress(UnreadableProblem):
             words |= _split_words((files.read(file) or b"").decode(errors="replace"))
+    is_over_limit = isinstance(problem, ParserLimitProblem)
+    failure = "exceeds a limit" if is_over_limit else "has a syntax error"
     error = UnreadPart(
-        reason=f"a Terragrunt stack that may run this unit has a syntax error in {path.name}: {problem.message}",
+        reason=f"a Terragrunt stack that may run this unit {failure} in {path.name}: {problem.message}",
         path=str(path),
         line=problem.line,
         origin=str(path),
         input_path=str(path),
         has_syntax_error=True,
+        is_over_limit=is_over_limit,
     )
     return InvalidStack(directory, error, frozenset(words))
 

@@ -12,6 +12,7 @@ from msgspec import Struct
 from lockwarden.core.tfconfig.unknowns.invalid_values import Rejection
 
 SYNTAX_HINT: Final = "correct the file. `terraform validate` or `tofu validate` shows the details"
+PARSER_LIMIT_HINT: Final = "split the file into smaller ones, or move deeply nested values into `locals`"
 
 
 class UnknownCause(Enum):

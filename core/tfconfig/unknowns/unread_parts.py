@@ -3,6 +3,9 @@
 from pathlib import Path
 
 from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.tfconfig.parsing.syntax import ParserLimitProblem, UnreadableProblem
 
 
 class UnreadPart(Struct, frozen=True, kw_only=True):
@@ -29,8 +32,9 @@ class UnreadPart(Struct, frozen=True, kw_only=True):
     hides_requirements: bool = False
     """Whether that block writes `required_providers` with a `version`, in a part that was not read."""
     has_syntax_error: bool = False
+    """Whether the parser stopped within the file. With `is_over_limit`, the file may be valid."""
     is_over_limit: bool = False
-    """Whether the part is the rest of a configuration that has too many modules or calls."""
+    """Whether the part is beyond a limit on modules or calls, or on a file's tokens or nesting."""
     is_computed_version: bool = False
     """Whether the part is only the `version` of one known provider."""
     variable: str = ""
@@ -48,3 +52,8 @@ class UnreadPart(Struct, frozen=True, kw_only=True):
 def describe_unread_path(path: Path, reason: str, *, cause: str = "", line: int = 0) -> UnreadPart:
     name = str(path)
     return UnreadPart(reason=reason, path=name, line=line, origin=name, input_path=name, cause=cause or reason)
+
+
+def add_parse_failure(part: UnreadPart, problem: UnreadableProblem) -> UnreadPart:
+    """Record whether a syntax error or a limit of the parser is the reason why the part was not read."""
+    return replace(part, has_syntax_error=bool(problem.line), is_over_limit=isinstance(problem, ParserLimitProblem))

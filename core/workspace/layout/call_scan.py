@@ -14,7 +14,7 @@ _SOURCE: Final = re.compile(
     rb'source(?<!resource)\b(?!\s*=\s*"[A-Za-z0-9][^"$%]*+")(?:\s*=\s*"(\.\.?/[\w./-]*)"[ \t]*[\r\n}#])?'
 )
 """Any `source`, except a constant that starts like a remote address. The group is set for a plain local path."""
-_MODULE_BLOCK: Final = re.compile(rb'module\s++[\w"-]++\s*+\{')
+_MODULE_BLOCK: Final = re.compile(rb'module\s++[\w"\x80-\xff-]++\s*+\{')
 _COMPUTED_VERSION: Final = re.compile(rb'version(?<![\w.]version)\s*+=\s*+(?!"[^"$%]*+"[ \t]*+[\r\n}#,])')
 _MAX_SCANNED_BYTES: Final = 1024 * 1024
 _MAX_DIRECTORIES: Final = 500
