@@ -290,10 +290,10 @@ def test_unusual_platform_that_a_release_has_is_locked(project: Project, key_mak
     assert str(release.packages["linux_aarch64"].h1) in project.lock_file.read_text()
 
 
-def test_directory_named_upgrade_still_opens(two_roots: Team) -> None:
+def test_directory_named_upgrade_needs_a_path(two_roots: Team) -> None:
     two_roots.git("mv", "dev", "upgrade")
-    for rest in ([], ["--platform", "auto"], ["prod/app"]):
-        assert "Passed" in two_roots.run("upgrade", *rest).out
+    assert "Passed" in two_roots.run("./upgrade").out
+    assert "Passed" not in two_roots.run("upgrade", expected=2).out
     assert two_roots.git("diff", "--name-only") == ""
     assert "Upgraded 2 lock files" in two_roots.run("upgrade", "acme/widget").out
 
