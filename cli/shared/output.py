@@ -13,6 +13,7 @@ import click
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.settings.user_settings import UserSettings
+    from lockwarden.core.commands.steps import Stopped
     from lockwarden.core.evidence.source_answers import Problem
     from lockwarden.core.reports.model.result import SkippedPaths
     from lockwarden.core.reports.model.suggested_commands import RepeatedOptions
@@ -151,6 +152,17 @@ def print_diagnostic(message: str, *, hint: str = "", prefix: str = "lockwarden:
 
         text = style_severity_prefix(escaped_prefix) + text.removeprefix(escaped_prefix)
     _write(sys.stderr, convert_to_ascii(text) if get_stderr_glyphs() is GlyphSet.ASCII else text)
+
+
+def print_warning(message: str, hint: str = "") -> None:
+    print_diagnostic(message, hint=hint, prefix="lockwarden: warning: ")
+
+
+def print_stopped(stopped: Stopped) -> int:
+    """Say why the command wrote nothing, and return its exit code."""
+    if stopped.message:
+        print_diagnostic(stopped.message, hint=stopped.hint)
+    return int(stopped.exit_code)
 
 
 def is_stderr_colored() -> bool:

@@ -1,0 +1,1 @@
+"""The steps of `bundle` that follow the audit."""

@@ -1,0 +1,56 @@
+"""Add to an existing policy a pin for each provider that has none."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.batch import collect_audits
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.commands.init_steps.starter_policy import find_undecided_signers, iter_approved_packages
+from lockwarden.core.policy.edit import add_pin, parse_generated_policy, with_sources
+from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.signers.key_use import collect_key_uses
+from lockwarden.core.review.signers.policy_proposal import propose_policy
+from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.provider_patterns import ProviderPattern
+
+
+def extend_policy(policy: Policy, reviews: Sequence[Review], options: AuditOptions, runtime: Runtime) -> Policy:
+    """Return the policy with its new blocks. `reviews` are those of the roots that it governs."""
+    audits, lock_files = collect_audits(*reviews).values(), [review.lock_file for review in reviews]
+    approved, undecided = set(iter_approved_packages(reviews)), find_undecided_signers(reviews)
+    today = reviews[0].context.today
+    proposed = propose_policy(audits, lock_files, today=today, approved=approved, undecided=undecided)
+    edited = _add_missing_pins(policy, parse_generated_policy(proposed), reviews)
+
+    # The new pins need the origin registry's signatures, so later checks must query it as this run did.
+    proxied = runtime.list_proxied_hosts(file.client for file in lock_files)
+    pinned = (pattern for key in edited.keys[len(policy.keys) :] for pattern in key.providers)
+    if options.with_origin and (patterns := [item for item in dict.fromkeys(pinned) if item.hostname not in proxied]):
+        return replace(edited, data=with_sources(edited, [], patterns, with_origin=True))
+    return edited
+
+
+def _add_missing_pins(policy: Policy, proposed: Policy, reviews: Sequence[Review]) -> Policy:
+    """Take the pins of the starter policy, each for exactly the providers that need it."""
+    providers = [provider for review in reviews for provider in review.providers]
+    # Only the user can say whether the signer of a provider that fails is to be trusted.
+    failing = {provider.address for provider in providers if provider.has_failed}
+    addresses: defaultdict[str, list[ProviderPattern]] = defaultdict(list)
+    for address in list_unpinned(policy, reviews):
+        if address not in failing:
+            for key in proposed.keys_for(address):
+                addresses[key.fingerprint].append(ProviderPattern.parse(str(address)))
+
+    for use in collect_key_uses(provider.audit for provider in providers if provider.audit is not None):
+        if patterns := addresses.get(use.key.fingerprint):
+            policy = add_pin(policy, use.key, patterns)
+    return policy
+
+
+def list_unpinned(policy: Policy, reviews: Iterable[Review]) -> list[ProviderAddress]:
+    addresses = {provider.address for review in reviews for provider in review.providers}
+    return sorted((address for address in addresses if not policy.keys_for(address)), key=str)
