@@ -7,7 +7,6 @@ from pathlib import Path
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.batch import collect_audits
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
@@ -23,7 +22,7 @@ from lockwarden.core.commands.init_steps.roots import (
     load_other_roots,
     load_without_policy,
 )
-from lockwarden.core.commands.init_steps.starter_policy import build_starter_policy, require_passing
+from lockwarden.core.commands.init_steps.starter_policy import build_starter_policy, list_chosen_audits, require_passing
 from lockwarden.core.commands.steps import Stopped, Warn, run_audit
 from lockwarden.core.hcl.writing import append_hcl_block
 from lockwarden.core.policy.edit import parse_generated_policy
@@ -86,9 +85,9 @@ def init_policy(
         loaded += load_other_roots(target, loaded, finder)
     loaded = [add_rules(file, existing, finder, runtime.now().astimezone(UTC)) for file in loaded]
 
-    # 2. Verify every locked hash.
-    result = _audit_all_hashes(loaded, options, runtime, run_step)
-    failures = classify_failed_requests(collect_audits(*result.reviews).values())
+    # 2. Verify every locked hash, against the sources that `check` would query.
+    result = _drop_pins(_audit_all_hashes(loaded, options, runtime, run_step))
+    failures = classify_failed_requests(list_chosen_audits(result.reviews))
     if target is not None and failures.outages:
         return _stop_for_outages(failures.outages, result, warn)
     for request in failures.lasting:
@@ -115,12 +114,12 @@ def _extend(
     governed = load_governed_roots(found, named, finder)
     unreadable = (file for file in named if file.lock_file is None)
     result = _audit_all_hashes([*governed, *unreadable], options, runtime, run_step)
-    audits = collect_audits(*result.reviews).values()
+    audits = list_chosen_audits(result.reviews)
     if outages := classify_failed_requests(audits).outages:
         return _stop_for_outages(outages, result, warn)
 
     before = governed[0].context.policy
-    after = extend_policy(before, result.reviews, options, runtime)
+    after = extend_policy(before, result.reviews, options, runtime, warn)
     if after.data != found.data:
         save_project_file(found.path, after.data, expected=found.data)
     warn_about_unofficial_keys((audit for audit in audits if not after.keys_for(audit.address)), warn)
@@ -131,9 +130,19 @@ def _audit_all_hashes(
     loaded: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, run_step: StepRunner
 ) -> RunResult:
     """`--platform` selects what the policy requires. The pins still need every locked hash to be verified."""
-    # A pin makes every check need the registry, which CI may not reach. So it must not come from an implied origin.
-    audited = replace(options, platforms=replace(options.platforms, explain=True), implies_origin=False)
+    audited = replace(options, platforms=replace(options.platforms, explain=True))
     return run_audit(loaded, audited, runtime, run_step)
+
+
+def _drop_pins(result: RunResult) -> RunResult:
+    """The current pins have shown which providers are public. The proposal replaces them, so they give no verdict."""
+    files = []
+    for file in result.files:
+        review = file.review
+        if review is not None and review.context.policy.keys:
+            review = review.with_context(review.context.with_policy(replace(review.context.policy, keys=())))
+        files.append(replace(file, review=review))
+    return replace(result, files=tuple(files))
 
 
 def _stop_for_outages(outages: Iterable[FailedRequest], result: RunResult, warn: Warn) -> Stopped:

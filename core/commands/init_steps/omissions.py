@@ -50,7 +50,7 @@ def warn_about_missing_platforms(
 ) -> None:
     required = set(proposal.common).union(*(requirement.platforms for requirement in proposal.partial))
     if missing := sorted(set(map(str, options.named_platforms)) - required):
-        hint = "run " + quote_command("lock") + ", then add each platform to `platforms` in the policy"
+        hint = "run " + quote_command("lock") + ", then repeat this command"
         warn(
             f"the policy does not require {', '.join(missing)}, for which some providers lack a confirmed hash",
             complete_commands(hint, [file.path for file in lock_files], options.repeated),

@@ -96,10 +96,12 @@ def add_rules(file: LoadedLockFile, policy: Policy, finder: ContextFinder, now: 
     if file.lock_file is None:
         return file
     if not policy.sources:
-        policy = _read_declarations(file.lock_file, finder)
+        policy = _read_source_rules(file.lock_file, finder)
     approvals, _ = ProjectStore(finder).load_signed_approvals(file.lock_file)
-    context = ReviewContext(rules=Rules(policy=policy, approvals=approvals), now=now, today=now.date())
-    return replace(file, context=_add_precedents(file.lock_file, context, finder))
+    # The search for the accepted signers would skip a pinned provider.
+    rules = Rules(policy=replace(policy, keys=()), approvals=approvals)
+    context = _add_precedents(file.lock_file, ReviewContext(rules=rules, now=now, today=now.date()), finder)
+    return replace(file, context=context.with_policy(policy))
 
 
 def _add_precedents(lock_file: LockFile, context: ReviewContext, finder: ContextFinder) -> ReviewContext:
@@ -107,15 +109,22 @@ def _add_precedents(lock_file: LockFile, context: ReviewContext, finder: Context
     return context.with_precedents(finder.history.find_precedents(lock_file.providers, lock_file, context) or {})
 
 
-def _read_declarations(lock_file: LockFile, finder: ContextFinder) -> Policy:
-    """A proposal ignores the current policy, but must not send the name of a declared provider to a registry."""
+def _read_source_rules(lock_file: LockFile, finder: ContextFinder) -> Policy:
+    """Return the rules of the current policy that choose the sources. A proposal ignores its other rules."""
     tree = DiskTree(_find_top(lock_file, finder))
     found = select_policies(tree, Path(lock_file.path), finder.rules.explicit_policy).require_nearest()
-    # The proposal may be meant to replace an invalid policy, so parse only one that can have a declaration.
-    if found is None or b"in_house" not in found.data:
+    if found is None:
         return Policy()
-    current = build_policy(found.data, path=found.name, directory=found.path.parent, files=None)
-    return Policy(sources=tuple(block for block in current.sources if block.in_house))
+    try:
+        current = build_policy(found.data, path=found.name, directory=found.path.parent, files=None)
+    except PolicyError:
+        # The proposal may be meant to replace an invalid policy, but must not send a declared name to a registry.
+        if b"in_house" in found.data:
+            raise
+        return Policy()
+    # Only a download ties an `h1` to the signature that a pin needs.
+    sources = tuple(replace(block, trust_registry_hashes=False) for block in current.sources)
+    return Policy(sources=sources, mirrors=current.mirrors, keys=current.keys)
 
 
 def _has_other_policy(lock_file: LockFile, target: Path, finder: ContextFinder) -> bool:

@@ -23,7 +23,7 @@ from lockwarden.core.review.outages.failed_requests import has_no_registry_host
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.origin_proposal import propose_origin_patterns
 from lockwarden.core.review.signers.platform_proposal import propose_platforms
-from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entries
+from lockwarden.core.review.signers.policy_evidence import EntrySigners, omit_implied_origin, summarize_entries
 from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.review.signers.signers_proposal import propose_approval_signers
 from lockwarden.core.review.verdicts.package_approvals import DownloadedPackage, find_approved_packages
@@ -38,9 +38,9 @@ def build_starter_policy(
 ) -> tuple[bytes, list[EntrySigners]]:
     """Return the policy and the entries that it is based on. Warn about what it leaves out."""
     lock_files = [review.lock_file for review in reviews]
-    audits = [_omit_missing_host(audit) for audit in collect_audits(*reviews).values()]
+    audits = list(map(omit_missing_host, list_chosen_audits(reviews)))
     approved = set(iter_approved_packages(reviews))
-    platforms = _select_platforms(options, audits)
+    platforms = select_platforms(options, audits)
     today = runtime.now().astimezone(UTC).date()
 
     undecided = find_undecided_signers(reviews)
@@ -54,9 +54,14 @@ def build_starter_policy(
 
     entries = summarize_entries(audits, lock_files, approved)
     warn_about_unofficial_keys(audits, warn)
-    suggest_declarations(collect_audits(*reviews).values(), warn)
+    suggest_declarations(list_chosen_audits(reviews), warn)
     warn_about_missing_platforms(propose_platforms(entries, platforms), lock_files, options, warn)
     return content, entries
+
+
+def list_chosen_audits(reviews: Iterable[Review]) -> list[Audit]:
+    """Return the evidence for a policy. An implied origin decides the exit code, but no rule may depend on it."""
+    return list(map(omit_implied_origin, collect_audits(*reviews).values()))
 
 
 def require_passing(policy: Policy, reviews: Iterable[Review]) -> None:
@@ -90,14 +95,14 @@ def iter_approved_packages(reviews: Iterable[Review]) -> Iterator[DownloadedPack
             yield from find_approved_packages(audit, review.context.approvals, review.context.today)
 
 
-def _omit_missing_host(audit: Audit) -> Audit:
+def omit_missing_host(audit: Audit) -> Audit:
     """Later checks do not query a host without a registry, so the mirror's packages decide what can be required."""
     if not has_no_registry_host(audit):
         return audit
     return replace(audit, source_answers=tuple(result for result in audit.source_answers if result is not audit.origin))
 
 
-def _select_platforms(options: AuditOptions, audits: Iterable[Audit]) -> frozenset[Platform]:
+def select_platforms(options: AuditOptions, audits: Iterable[Audit]) -> frozenset[Platform]:
     """Return the platforms that the user asked for, or none if the lock files decide."""
     if not options.named_platforms and not options.platforms.all_platforms:
         return frozenset()

@@ -197,11 +197,18 @@ def _render_requirements(entries: Sequence[EntrySigners], named: Collection[Plat
             yield format_hcl_block(REQUIRE, "", [("providers", patterns), ("signed", True)])
 
 
+def build_patterns_without(left_out: Collection[ProviderAddress], entries: Iterable[EntrySigners]) -> tuple[str, ...]:
+    """Return the `providers` of a block that is for all entries except those that it must leave out."""
+    if not left_out:
+        return (_ALL_PROVIDERS,)
+    others = {entry.entry.address for entry in entries}.difference(left_out)
+    return _build_patterns(others, set(map(_get_namespace, left_out)))
+
+
 def _render_partial_requirement(
     requirement: PartialRequirement, schemes: tuple[str, ...], entries: Sequence[EntrySigners]
 ) -> str:
-    others = {entry.entry.address for entry in entries} - requirement.left_out
-    patterns = _build_patterns(others, set(map(_get_namespace, requirement.left_out)))
+    patterns = build_patterns_without(requirement.left_out, entries)
     settings: list[NamedValue] = [("providers", patterns), ("platforms", requirement.platforms)]
     if schemes:
         settings.append(("schemes", schemes))

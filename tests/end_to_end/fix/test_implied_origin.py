@@ -36,6 +36,7 @@ from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, lis
 from end_to_end.support.tui.company_review import choose_latest, give_reason, open_review, select
 
 from lockwarden.core.evidence.left_out_origin import LeftOutOrigin
+from lockwarden.core.policy.edit import parse_generated_policy
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed, write_unpacked
 from lockwarden.demo.releases import build_registry_sites
 from lockwarden.demo.world import Response, World
@@ -391,10 +392,6 @@ class TestNames:
         result = office.check("--evidence", tmp_path / "evidence.tar", expected=None)
         assert len(result.report["sources"]) == 1
 
-    def test_init_pins_nothing_that_ci_could_not_check(self, office):
-        office.run("init", "--write")
-        assert office.list_outside_requests() == []
-
     def test_host_block_for_providers_turns_it_off(self, office):
         with Path(office.project.lockwarden.environment["TF_CLI_CONFIG_FILE"]).open("a") as file:
             file.write(f'host "{HOST}" {{ services = {{ "providers.v1" = "{MIRROR_URL}v1/" }} }}\n')
@@ -577,3 +574,70 @@ class TestHintsThatFinish:
         commands = list_commands(office.run("check", expected=1).out, "lock")
         assert commands
         assert not any("--with-origin" in command for command in commands)
+
+
+class TestInit:
+    """`init` has the result of `check`, but writes only rules that a job without the registry can pass."""
+
+    @staticmethod
+    def lock_signed_checksums(office):
+        """Only the registry can confirm the `zh` for Windows."""
+        office.lock(*list_hashes(office.releases[OLD], [LINUX, DARWIN]))
+
+    @pytest.mark.parametrize("policy", ["", "# Ours\n"])
+    def test_passes_where_check_passes(self, office, policy):
+        self.lock_signed_checksums(office)
+        if policy:
+            office.project.write({POLICY: policy})
+        office.run("init", "--write")
+        office.check()
+
+    def test_fails_where_check_fails(self, office):
+        office.build(LINUX)
+        (command,) = list_commands(office.run("init", expected=1).err, "check")
+        assert "other-bytes" in list_codes(office.run(*command, expected=1).out)
+
+    @pytest.mark.parametrize("policy", ["", "# Ours\n"])
+    def test_job_without_the_registry_passes_the_policy(self, office, policy):
+        if policy:
+            office.project.write({POLICY: policy})
+        office.run("init", "--write", f"--platform={LINUX},{DARWIN}")
+        written = parse_generated_policy((office.project.directory / POLICY).read_bytes())
+        assert (written.keys, written.sources, set(map(str, written.platforms))) == ((), (), {LINUX, DARWIN})
+        office.failing = ""
+        office.check()
+
+    def test_platform_that_only_the_registry_has_is_not_required(self, office):
+        office.lock(*(package.h1 for package in office.releases[OLD].packages.values()))
+        proposed = parse_generated_policy(office.run("init").out.encode())
+        assert set(map(str, proposed.platforms)) == {LINUX, DARWIN}
+
+    def test_blocked_registry_stops_nothing(self, office):
+        office.failing = ""
+        office.run("init", "--write")
+        office.check()
+
+    def test_printed_command_adds_the_pins(self, office):
+        (command,) = list_commands(office.run("init", "--write").out, "init")
+        office.run(*command)
+        written = parse_generated_policy((office.project.directory / POLICY).read_bytes())
+        assert [key.fingerprint for key in written.keys] == [office.releases[OLD].offered[0].fingerprint]
+
+    @pytest.mark.parametrize(
+        ("name", "policy"),
+        [(PRIVATE, ""), (KNOWN, WITHOUT_ORIGIN), (KNOWN, TRUSTED_MIRROR)],
+        ids=["private", "off", "trusted"],
+    )
+    def test_sends_no_name_that_check_withholds(self, office, name, policy):
+        office.use(name)
+        office.project.write({POLICY: policy})
+        office.run("init")
+        assert office.list_outside_requests() == []
+
+    def test_current_pin_shows_that_a_provider_is_public(self, office):
+        office.use(PRIVATE)
+        self.lock_signed_checksums(office)
+        office.run("init", expected=3)
+        office.pin(office.address)
+        office.run("init")
+        office.check()
