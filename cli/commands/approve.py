@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import Path
 
 from lockwarden.cli.shared.audits import run_with_progress
+from lockwarden.cli.shared.interruption import report_written_paths
 from lockwarden.cli.shared.output import print_diagnostic, print_load_errors, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
@@ -61,7 +62,8 @@ def run_approve(release: str, archives: Sequence[str], *, reason: str, until: da
             return int(ExitCode.INCOMPLETE)
 
     recorded = record_archives(compared, finder, reason=reason, until=until)
-    write_stdout(join_escaped(_describe(compared, recorded)))
+    with report_written_paths(dict.fromkeys(os.path.relpath(item.approvals_path) for item in recorded if item.is_new)):
+        write_stdout(join_escaped(_describe(compared, recorded)))
     return int(ExitCode.OK)
 
 

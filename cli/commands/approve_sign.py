@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from datetime import date
 
+from lockwarden.cli.shared.interruption import report_written_paths
 from lockwarden.cli.shared.output import is_interactive, write_stdout
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.reports.text.report import join_escaped
@@ -38,11 +39,9 @@ def approve_sign(path: str, *, key: str, signer: str, serial: int, yes: bool) ->
 
         if not click.confirm("Sign all of these approvals?", default=False):
             return int(ExitCode.FINDINGS)
-    write_stdout(
-        join_escaped(
-            _format_signed(sign_approvals(to_sign, key=key, environ=environ, on_terminal=interactive), to_sign)
-        )
-    )
+    signed = sign_approvals(to_sign, key=key, environ=environ, on_terminal=interactive)
+    with report_written_paths((signed.approvals, signed.signature)):
+        write_stdout(join_escaped(_format_signed(signed, to_sign)))
     return int(ExitCode.OK)
 
 

@@ -7,6 +7,7 @@ from functools import partial
 from msgspec.structs import replace
 
 from lockwarden.cli.shared.audits import run_with_progress
+from lockwarden.cli.shared.interruption import report_written_paths
 from lockwarden.cli.shared.output import print_diagnostic, print_styled
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
@@ -31,7 +32,8 @@ def run_get(source: str, directory: str, raw_options: RawOptions) -> int:
     except (SourceError, ArchiveError) as error:
         print_diagnostic(error.message, hint=error.hint)
         return int(get_error_exit_code(error))
-    print_styled(join_escaped(_format_module(module, directory)))
+    with report_written_paths([directory]):
+        print_styled(join_escaped(_format_module(module, directory)))
     return int(ExitCode.OK)
 
 

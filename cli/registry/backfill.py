@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from lockwarden.cli.registry.backfill_progress import show_backfill_progress
 from lockwarden.cli.registry.backfill_summary import format_apply_summary, format_plan_summary, format_run_summary
 from lockwarden.cli.shared.cluster_options import parse_cluster_options
+from lockwarden.cli.shared.interruption import report_written_paths
 from lockwarden.cli.shared.output import print_diagnostic, write_stdout
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.core.backfill.apply import apply_journal
@@ -149,7 +150,9 @@ def run_backfill_command(directory: str, options: BackfillOptions) -> int:
         for error in applied.errors:
             if error.message not in unreadable:  # already printed while planning
                 print_diagnostic(error.message, hint=error.hint)
-        write_stdout(join_escaped(format_apply_summary(applied, _count_targets(files), dry_run=options.dry_run)))
+        summary = format_apply_summary(applied, _count_targets(files), dry_run=options.dry_run)
+        with report_written_paths([] if options.dry_run else applied.updated_files):
+            write_stdout(join_escaped(summary))
         codes.append(applied.exit_code)
     failures = [line for line in journal.values() if line.state.needs_attention] if "run" in steps else []
     codes.append(select_exit_code(failed=bool(failures)))
@@ -213,7 +216,8 @@ def _run(plan: Plan, options: BackfillOptions) -> ExitCode:
             with show_backfill_progress() as report:
                 run_interruptible(_process_packages(settings, runtime, options, progress, journal, budget, report))
         finally:
-            write_stdout(join_escaped(format_run_summary(progress)))
+            with report_written_paths([journal.path]):
+                write_stdout(join_escaped(format_run_summary(progress)))
     return progress.exit_code
 
 

@@ -46,6 +46,10 @@ class StarterPolicy(Struct, frozen=True, kw_only=True):
     path: Path | None
     """Where the policy was written, or None if it is only a proposal."""
 
+    @property
+    def written(self) -> list[Path]:
+        return [] if self.path is None else [self.path]
+
 
 class ExtendedPolicy(Struct, frozen=True, kw_only=True):
     result: RunResult
@@ -53,6 +57,10 @@ class ExtendedPolicy(Struct, frozen=True, kw_only=True):
     path: Path
     before: Policy
     after: Policy
+
+    @property
+    def written(self) -> list[Path]:
+        return [] if self.after.data == self.before.data else [self.path]
 
 
 def init_policy(
