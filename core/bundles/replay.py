@@ -23,7 +23,10 @@ from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.urls import find_url_violation, get_url_host, parse_http_url, redact_url
 
 _OK: Final = 200
-_HINT: Final = "recreate the bundle with `lockwarden bundle`, using the same lock files and options as this run"
+_HINT: Final = (
+    "recreate the bundle with `lockwarden bundle`, using the same lock files and options as this run. "
+    "If those name platforms, also pass `--platform auto` to `bundle`"
+)
 
 
 class ReleaseSources(Struct, frozen=True, kw_only=True):

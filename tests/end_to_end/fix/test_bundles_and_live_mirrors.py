@@ -29,6 +29,23 @@ class TestLiveMirrors:
         project.server.serve(lambda *_: Response(status=403))
         assert "install-fails" not in list_codes(replay(project, bundle, MIRROR, expected=3).out)
 
+    def test_named_platform_leaves_no_recorded_hash_unchecked(self, project, bundle, tmp_path):
+        project.publish("old")
+        project.lock_file.write_text(project.render("old", platforms=[LINUX, DARWIN]))
+        project.copy_package("old", tmp_path / "macs", DARWIN)
+        options = f"--source={tmp_path / 'macs'}", f"--platform={DARWIN}"
+        record(project, bundle, f"--platform={DARWIN}")
+        assert "not-in-evidence" in list_codes(replay(project, bundle, *options, expected=3).out)
+
+        record(project, bundle, f"--platform={DARWIN}", "--platform=auto")
+        replay(project, bundle, *options, expected=0)
+        replay(project, bundle, *options, "--platform=auto", expected=1)
+
+        # A hash that no recorded package has must not pass with the others.
+        planted = project.releases["new"].packages[LINUX].h1
+        project.lock_file.write_text(project.render("old", planted, platforms=[LINUX, DARWIN]))
+        replay(project, bundle, *options, expected=3)
+
     def test_reverted_patch_fails(self, company, bundle):
         company.adopt(PATCHED)
         company.project.write({POLICY: render_rule("sources", "with_origin = true")})
