@@ -19,7 +19,7 @@ _LINK_BYTES: Final = 4096
 """Maximum length of a symlink target (PATH_MAX)."""
 _MAX_STEPS: Final = 500
 """Maximum number of path components visited in one lookup."""
-_LFS_POINTER: Final = b"version https://git-lfs.github.com/spec/"
+LFS_POINTER: Final = b"version https://git-lfs.github.com/spec/"
 
 
 class TreeFile(Struct, frozen=True, kw_only=True):
@@ -43,7 +43,7 @@ def read_tree_file(git: Git, commit: str, path: bytes) -> tuple[TreeFile, bytes]
         return None
     operation = _describe_read(tree_file.path, commit)
     data = read_object(git, tree_file.id, "blob", limit=git.limits.file_bytes, operation=operation)
-    if data.startswith(_LFS_POINTER):
+    if data.startswith(LFS_POINTER):
         raise GitError(
             f"git could not {operation}: the commit contains only a Git LFS pointer",
             code="lfs-pointer",
@@ -88,7 +88,7 @@ def read_small_files(git: Git, directory: TreeDirectory, include: Callable[[byte
         blobs = read_small_blobs(git, list(ids.values()), operation=f"read {format_git_path(directory.path)}")
     except GitError:
         return {}
-    return {name: blobs[id_] for name, id_ in ids.items() if id_ in blobs and not blobs[id_].startswith(_LFS_POINTER)}
+    return {name: blobs[id_] for name, id_ in ids.items() if id_ in blobs and not blobs[id_].startswith(LFS_POINTER)}
 
 
 def list_tree_directory(git: Git, commit: str, path: bytes) -> tuple[bytes, ...]:

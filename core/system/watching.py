@@ -11,6 +11,8 @@ from contextvars import ContextVar
 from pathlib import Path
 from typing import Final
 
+from lockwarden.core.system.on_demand import demand
+
 TOOL_DIRECTORIES: Final = frozenset(
     {
         ".external_modules",  # Checkov
@@ -82,6 +84,7 @@ class InputWatch:
 
 def note_file(path: Path | str) -> None:
     """Call this before reading a file, or testing whether it exists."""
+    demand(path)
     watch = _active.get()
     if watch is not None:
         watch.add_file(str(path))

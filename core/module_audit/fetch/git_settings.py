@@ -147,6 +147,8 @@ class UserGit:
     def from_runtime(cls, runtime: Runtime) -> UserGit:
         first = Path(runtime.paths[0])
         directory = next(filter(os.path.isdir, (first, first.parent)), Path.cwd())
+        if runtime.untrusted.lenders:  # `includeIf "gitdir:…"` must see the user's checkout, not the private one.
+            directory = runtime.untrusted.lenders[0]
         is_under_review = bool(runtime.untrusted.roots)
         checkouts = runtime.untrusted
         if not is_under_review:

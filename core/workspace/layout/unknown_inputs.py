@@ -15,6 +15,7 @@ from lockwarden.core.approvals.model import APPROVALS_FILE
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.lockfile.names import is_lock_file_name
 from lockwarden.core.policy.model import POLICY_FILE_NAME
+from lockwarden.core.system.on_demand import demand
 from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.tfconfig.inputs.input_paths import InputPaths
 from lockwarden.core.tfconfig.inputs.unknown_paths import FILE_CALL, PathPattern, UnknownPath
@@ -174,6 +175,7 @@ def _was_read(path: str, root: Path, required: ConfigurationRequirements) -> boo
 
 
 def _refers_to_paths(path: str) -> bool:
+    demand(path)
     try:
         data = read_regular_file(path, follow=False, max_bytes=ConfigurationLimits().file_bytes)
     except OSError:

@@ -1,0 +1,158 @@
+"""Put a branch into a private repository, or say why a check could not see all of it there."""
+
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Final
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.commands.branch_review.selection import (
+    format_switch_command,
+    read_commit_date,
+    resolve_branch,
+    select_base,
+)
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.git.model import Commit
+from lockwarden.core.git.private.git_directory import write_git_directory
+from lockwarden.core.git.private.working_tree import PrivateTree
+from lockwarden.core.git.repository import Repository, open_repository
+from lockwarden.core.git.trees import format_git_path
+from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.reports.model.reviewed_branch import ReviewedBranch
+from lockwarden.core.reports.model.suggested_commands import RepeatedOptions
+from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.errors import GitError, InputError, UnknownRevisionError
+from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.shell_words import quote_word
+
+_SUBMODULE_MODE: Final = b"160000"
+
+
+class UnreadableBranchError(InputError):
+    """The repository lacks a part of the branch that a check reads. The review is incomplete."""
+
+    def __init__(self, branch: ReviewedBranch, cause: GitError) -> None:
+        message = f"cannot review {escape_controls(branch.name)} without a checkout: {cause.message}"
+        super().__init__(message, hint=_suggest_step(branch, cause))
+        self.branch = branch
+
+    def to_result(self) -> RunResult:
+        code = ProblemCode.BRANCH_UNREADABLE
+        problem = Problem(code=code, severity=Severity.WARNING, message=self.message, hint=self.hint)
+        file = FileResult(path=".", problems=(problem,), checked="none of the branch's lock files")
+        return RunResult(sources=(), files=(file,), branch=replace(self.branch, base=""))
+
+
+def _suggest_step(branch: ReviewedBranch, cause: GitError) -> str:
+    if cause.code in {"missing-object", "damaged", "invalid-path"} or not branch.base:
+        return cause.hint
+    steps = [branch.switch_command]
+    if cause.code == "submodule":
+        steps.append("git submodule update --init --recursive")
+    if cause.code == "lfs-pointer":
+        steps.append("git lfs pull")
+    steps.append(f"lockwarden check --base {escape_controls(quote_word(branch.base))}")
+    return f"run `{' && '.join(steps)}`"
+
+
+class BranchCheckout(Struct, frozen=True, kw_only=True):
+    """A private repository that has the branch checked out."""
+
+    branch: ReviewedBranch
+    base: Commit
+    has_named_base: bool
+    own_top: Path
+    """The top of the user's working tree."""
+    container: Path
+    """The temporary directory. Below it, the private repository has the same absolute path as the user's."""
+    tree: PrivateTree
+
+    def to_private(self, path: Path) -> Path:
+        """Return the counterpart of an absolute path."""
+        return _move_below(self.container, path)
+
+    def respell(self, text: str) -> str:
+        """Turn the private repository's absolute paths into those of the user's."""
+        return text.replace(f"{self.container}/", "/")
+
+    def point_hints(self, options: RepeatedOptions) -> RepeatedOptions:
+        """A command that is pasted in the user's checkout would otherwise check or edit other files."""
+        comparison = ("--branch", self.branch.name, *options.comparison)
+        return replace(options, comparison=comparison, switch_command=self.branch.switch_command)
+
+    def complete(self, result: RunResult) -> RunResult:
+        """Say which branch a result is about. Raises like `require_complete`."""
+        self.require_complete()
+        return replace(result, branch=self.branch)
+
+    def require_complete(self) -> None:
+        """Call this before showing a result. Raises UnreadableBranchError if the check has missed a file."""
+        if self.tree.failure is not None:
+            raise UnreadableBranchError(self.branch, self.tree.failure)
+
+    @contextmanager
+    def explain_failures(self) -> Iterator[None]:
+        """Raise UnreadableBranchError in place of an error that only follows from a missing file or object."""
+        try:
+            yield
+        except InputError as error:
+            self.require_complete()
+            if isinstance(error, GitError) and error.code == "missing-object":
+                raise UnreadableBranchError(self.branch, error) from error
+            raise
+
+
+def _move_below(container: Path, path: Path) -> Path:
+    return container / path.relative_to(path.anchor)
+
+
+def check_out_branch(own: Repository, name: str, named_base: str | None, temporary: Path) -> BranchCheckout:
+    """Create the private repository in an empty directory, which the caller deletes. Blocks.
+
+    Raises UnreadableBranchError, or another InputError if the branch or its base is unusable.
+    """
+    commit = resolve_branch(own, name)
+    branch = ReviewedBranch(
+        name=name,
+        commit=commit.id,
+        committed=read_commit_date(own.git, commit.id),
+        base="",
+        switch_command=format_switch_command(own, commit),
+    )
+    container = Path(os.path.realpath(temporary))
+    top = _move_below(container, own.root)
+    write_git_directory(own.git, top, commit.id)
+    private = open_repository(top, own.git.environ)
+    tree = PrivateTree(private.git, commit.id)
+    try:
+        base = select_base(own, private, commit, named_base)
+        branch = replace(branch, base=base.name)
+        _reject_changed_submodules(private, base)
+        tree.populate()
+    except UnknownRevisionError:
+        raise
+    except GitError as error:
+        raise UnreadableBranchError(branch, error) from error
+    return BranchCheckout(
+        branch=branch,
+        base=base,
+        has_named_base=named_base is not None,
+        own_top=own.root,
+        container=container,
+        tree=tree,
+    )
+
+
+def _reject_changed_submodules(private: Repository, base: Commit) -> None:
+    """A submodule can have lock files and modules, and its commits are in another repository."""
+    options = ("-r", "-z", "--raw", "--no-renames", "--ignore-submodules=none")
+    fork_point = private.find_merge_base(base).id
+    listing = private.git.check_output("diff-tree", *options, fork_point, "HEAD", "--", operation="compare the branch")
+    fields = listing.split(b"\0")
+    for change, path in zip(fields[::2], fields[1::2], strict=False):
+        if _SUBMODULE_MODE in change.removeprefix(b":").split(b" ")[:2]:
+            raise GitError(f"it changes the submodule {format_git_path(path)}", code="submodule")

@@ -1,0 +1,5 @@
+"""A temporary repository in which the ordinary check can examine a commit that is not checked out.
+
+It borrows the objects, refs and shallow boundary of the user's repository, which stays as it is. Git itself writes
+nothing here either, so no filter, hook or attribute acts on the commit's files.
+"""
