@@ -56,8 +56,6 @@ def _render_requirement(entry: LockEntry) -> str:
 
 def commit_all(top: Path, search_path: str) -> None:
     """Create a Git repository with one commit. If Git is missing or fails, leave a plain directory."""
-    environ = {"PATH": search_path, "GIT_CONFIG_NOSYSTEM": "1", "GIT_CONFIG_GLOBAL": os.devnull}
-    git = ("git", "-c", "maintenance.auto=false")
     commands = (
         ("init", "-b", "main"),
         # Approvals record this identity, so the tutorial needs no extra step if the user has none.
@@ -68,9 +66,16 @@ def commit_all(top: Path, search_path: str) -> None:
     )
     try:
         for arguments in commands:
-            subprocess.run((*git, *arguments), cwd=top, env=environ, check=True, capture_output=True, timeout=30)
+            run_git(top, arguments, search_path)
     except OSError, subprocess.SubprocessError:
         shutil.rmtree(top / ".git", ignore_errors=True)
+
+
+def run_git(top: Path, arguments: Sequence[str], search_path: str, *, stdin: bytes = b"") -> None:
+    """Run Git without the user's configuration. Raises OSError or SubprocessError."""
+    environ = {"PATH": search_path, "GIT_CONFIG_NOSYSTEM": "1", "GIT_CONFIG_GLOBAL": os.devnull}
+    command = ("git", "-c", "maintenance.auto=false", *arguments)
+    subprocess.run(command, cwd=top, env=environ, input=stdin, check=True, capture_output=True, timeout=30)
 
 
 def _drop_h1(scenario: DemoScenario, platform: str) -> LockEntry:

@@ -5,17 +5,20 @@
 3. A third provider is locked with the hash of a package that only the mirror has.
 
 The check passes without a warning once all three are solved.
+
+A bot has also opened two branches for the first upgrade. One is honest, and the other has the planted hash.
 """
 
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from pathlib import Path
 from typing import Final
 
 from lockwarden.core.system.environment import is_on_path
 from lockwarden.core.system.install_hints import suggest_install
 from lockwarden.core.values.errors import ToolError
+from lockwarden.demo.branches import BotBranch, add_branches
 from lockwarden.demo.builder import MIRROR_URL
 from lockwarden.demo.fixed_keys import FixedNotary
 from lockwarden.demo.lockfile import NAME, LockEntry
@@ -32,6 +35,8 @@ RELAY: Final = f"{OPENTOFU}/example/relay"
 TEMPLATE: Final = f"{OPENTOFU}/example/template"
 ROOT_WITH_PLANTED_HASH: Final = "envs/dev"
 ROOT_WITHOUT_MAC: Final = "envs/staging"
+HONEST_BRANCH: Final = "renovate/staging-acme-widget-3.x"
+BRANCH_WITH_PLANTED_HASH: Final = "renovate/prod-acme-widget-3.x"
 BUILD_PLATFORM: Final = "linux_amd64"
 """Requested instead of the current platform, so that the story is the same on every machine."""
 
@@ -99,6 +104,7 @@ def build_story(directory: Path, *, now: datetime, search_path: str) -> DemoStor
     write_lock_files(repository, committed)
     (repository / POLICY).write_text(policy, encoding="utf-8")
     commit_all(repository, search_path)
+    add_branches(repository, _plan_branches(_lock(widget), planted.h1, now), search_path)
     write_lock_files(repository, uncommitted)
 
     registry_sites = build_registry_sites((old_widget, widget, old_relay, relay, template))
@@ -109,6 +115,16 @@ def build_story(directory: Path, *, now: datetime, search_path: str) -> DemoStor
         world=World.from_sites([*registry_sites, build_mirror_site(MIRROR_URL, mirrored)]),
         new_fingerprint=new_fingerprint,
     )
+
+
+def _plan_branches(upgraded: LockEntry, planted: str, now: datetime) -> list[BotBranch]:
+    subject = f"Update acme/widget to {upgraded.version}"
+    return [
+        BotBranch(HONEST_BRANCH, subject, now - timedelta(hours=2), {"envs/staging": [upgraded]}),
+        BotBranch(
+            BRANCH_WITH_PLANTED_HASH, subject, now - timedelta(days=1), {"envs/prod": [_add_hash(upgraded, planted)]}
+        ),
+    ]
 
 
 def _publish(
