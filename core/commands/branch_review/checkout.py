@@ -91,8 +91,11 @@ class BranchCheckout(Struct, frozen=True, kw_only=True):
 
     def require_complete(self) -> None:
         """Call this before showing a result. Raises UnreadableBranchError if the check has missed a file."""
-        if self.tree.failure is not None:
-            raise UnreadableBranchError(self.branch, self.tree.failure)
+        if (error := self.find_failure()) is not None:
+            raise error
+
+    def find_failure(self) -> UnreadableBranchError | None:
+        return None if self.tree.failure is None else UnreadableBranchError(self.branch, self.tree.failure)
 
     @contextmanager
     def explain_failures(self) -> Iterator[None]:

@@ -32,10 +32,15 @@ class Relocation:
         self._directory = checkout.own_top if starts_at_top else self._origin
         self._own = UntrustedPaths((checkout.own_top,))
 
+    @property
+    def base(self) -> str:
+        return self._checkout.base.name
+
     def move_options(self, options: Mapping[str, Any]) -> dict[str, Any]:
         """Return the command's parameters for a run in the private repository. Raises InputError."""
-        moved = {**options, "base": self._checkout.base.name}
-        moved["paths"] = tuple(map(self._move_reviewed_path, options.get("paths", ())))
+        moved = {**options, "base": self.base}
+        if "paths" in options:
+            moved["paths"] = tuple(map(self._move_reviewed_path, options["paths"]))
         moved["source"] = tuple(map_source_directory(source, self._keep) for source in options["source"])
         if options["policy"]:
             moved["policy"] = self._move(options["policy"])
