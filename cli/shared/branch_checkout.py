@@ -11,13 +11,13 @@ from lockwarden.core.git.repository import Repository
 
 
 @contextmanager
-def open_branch(own: Repository, name: str, base: str | None) -> Iterator[BranchCheckout]:
+def open_branch(own: Repository, name: str, base: str | None, *, label: str = "") -> Iterator[BranchCheckout]:
     """Raises like `check_out_branch`."""
     cleanup = ExitStack()
     try:
         with defer_signals():
             temporary = cleanup.enter_context(tempfile.TemporaryDirectory(prefix="lockwarden-branch-"))
-        checkout = check_out_branch(own, name, base, Path(temporary))
+        checkout = check_out_branch(own, name, base, Path(temporary), label=label)
         cleanup.callback(checkout.tree.close)
         yield checkout
     finally:

@@ -113,14 +113,17 @@ def _move_below(container: Path, path: Path) -> Path:
     return container / path.relative_to(path.anchor)
 
 
-def check_out_branch(own: Repository, name: str, named_base: str | None, temporary: Path) -> BranchCheckout:
+def check_out_branch(
+    own: Repository, name: str, named_base: str | None, temporary: Path, *, label: str = ""
+) -> BranchCheckout:
     """Create the private repository in an empty directory, which the caller deletes. Blocks.
 
+    `label` replaces `name` in messages.
     Raises UnreadableBranchError, or another InputError if the branch or its base is unusable.
     """
     commit = resolve_branch(own, name)
     branch = ReviewedBranch(
-        name=name,
+        name=label or name,
         commit=commit.id,
         committed=read_commit_date(own.git, commit.id),
         base="",
