@@ -81,7 +81,7 @@ async def check_adding_mirror_hash(d: Driver, demo_world: DemoWorld, lock_file: 
     rows = {row.hash.text: row for row in d.provider.rows if "linux_amd64" in row.label}
     zhs = [row for row in rows.values() if row.hash.scheme == "zh"]
     assert sorted(row.verdict for row in zhs) == [Verdict.CONFIRMED, Verdict.OFFERED]
-    assert all(row.hash.text[:9] in d.text for row in zhs)
+    assert all(row.hash.text[:7] in d.text for row in zhs)
     assert d.view.row.attention is Attention.FAILED
     offered = next(row for row in zhs if row.verdict is Verdict.OFFERED)
     assert "serves is not in the checksums" in " ".join(reason.text for reason in offered.reasons)

@@ -41,7 +41,7 @@ async def check_initial_state_and_decision_cycle(d: Driver) -> None:
     for _ in range(3):
         await d.press("space")
         decisions.append(d.decision)
-    assert decisions == [Decision.UNDECIDED, Decision.DROP, Decision.KEEP, Decision.UNDECIDED]
+    assert decisions == [Decision.UNDECIDED, Decision.DROP, Decision.KEEP, Decision.DROP]
 
 
 async def check_cursor_movement(d: Driver) -> None:

@@ -34,7 +34,7 @@ def test_cursor_focus_and_marks_do_not_rely_on_colour(theme: str, monkeypatch: p
         assert find_line(d, "acme/relay  ") in find_reversed_lines(d)
         assert len(d.lines) - 1 in find_reversed_lines(d), "the footer's keys"
         await d.press("l")
-        first = find_line(d, MADE_UP.text[:8])
+        first = find_line(d, MADE_UP.text[:7])
         assert first in find_reversed_lines(d)
         assert any(style.underline for style in d.styles("acme/relay")), "the list still shows its cursor"
         await d.press("j")

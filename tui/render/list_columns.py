@@ -45,6 +45,8 @@ class Details(NamedTuple):
     """Marks a major step."""
     problems: Sequence[str] = ()
     notes: Sequence[str] = ()
+    members: str = ""
+    """The names of the providers that a folded row stands for."""
 
 
 class ScopeFormat(Enum):
@@ -191,6 +193,8 @@ def join_details(details: Details, problem_style: str) -> Line:
     if details.notes:
         separator = ", " if details.problems else " " * GAP
         segments += ((separator, QUIET), (", ".join(details.notes), QUIET))
+    if details.members:
+        segments += ((" " * GAP, ""), (escape_and_limit(details.members), QUIET))
     return tuple(segments[1:])
 
 
@@ -201,7 +205,7 @@ def stack_details(details: Details, problem_style: str, width: int) -> list[Line
         problems[1:] = [f"and {len(problems) - 1} more problems"]
     texts = [(details.tag, MAJOR_STYLE)]
     texts += ((problem, problem_style) for problem in problems)
-    texts.append((", ".join(details.notes), QUIET))
+    texts += ((", ".join(details.notes), QUIET), (details.members, QUIET))
     return [((part, style),) for text, style in texts if text for part in wrap_whole(text, width)]
 
 

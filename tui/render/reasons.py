@@ -1,6 +1,6 @@
 """Render the reasons for a verdict, and information about a provider and its lock file."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec import Struct
 from textual.content import Content
@@ -11,6 +11,7 @@ from lockwarden.core.reports.model.configuration_lines import format_configurati
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import UsedConfiguration
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
@@ -39,6 +40,7 @@ from lockwarden.tui.render.styles import (
     get_result_indicator,
 )
 from lockwarden.tui.render.text import join_spaced, render_plain
+from lockwarden.tui.state.mismatches import find_mismatched_hashes, find_unapproved_source
 
 
 def format_provider_name(address: ProviderAddress) -> str:
@@ -102,20 +104,20 @@ def _build_notes(file_problems: Iterable[Problem | Diagnostic]) -> tuple[FileNot
 
 
 def render_main_reason(
-    provider: ProviderReview, row: HashRow, width: int, mismatch: HashResult | None = None
+    provider: ProviderReview, row: HashRow, width: int, context: ReviewContext = EMPTY_CONTEXT
 ) -> Iterator[Content]:
     """Render two lines on why a hash has its result. The detail screen has all the evidence."""
-    result = mismatch or get_hash_result(provider, row)
+    result = find_mismatched_hashes(provider, context).get(row.hash) or get_hash_result(provider, row)
     reasons = (reason.text for reason in row.reasons if reason.tone is not Tone.ADVICE)
     text = format_sentence(result.text)
-    if mismatch is not None and not row.locked:
-        text += " Not locked."
     if result is HashResult.REMOVED_BAD or row.awaits_pin:
         text += f" {format_sentence(describe_hash_location(row))}"
     elif result is HashResult.APPROVED:  # The reason starts with the same word.
         text = format_sentence(next(reasons, result.text))
     elif result is HashResult.OTHER_PLATFORM:
         text += " The hash is the publisher's, but a mirror serves its package for another platform."
+    elif mirror := find_unapproved_source(provider, row, context):
+        text += f" {explain_unapproved(provider, [row], [mirror], subject='this hash')}"
     elif unsigned := describe_unsigned_package(provider, row):
         text += f" {format_sentence(unsigned)}"
     else:
@@ -128,6 +130,18 @@ def render_main_reason(
         yield rest[0].truncate(width - 1) + Content.styled("…", QUIET)
     else:
         yield from rest
+
+
+def explain_unapproved(
+    provider: ProviderReview, rows: Sequence[HashRow], mirrors: Iterable[str], *, subject: str
+) -> str:
+    """Say what "Verified: yes" does not mean for these hashes. The mirror comes last, where its name may be cut."""
+    pronoun, packages = ("it", "package") if len(rows) == 1 else ("them", "packages")
+    # Without the signed checksums, the publisher may still have signed the package.
+    verdict = f"No verified signature or approval covers {subject}"
+    if all(describe_unsigned_package(provider, row) for row in rows):
+        verdict = f"Nobody signed or approved {subject}"
+    return f"{verdict}. Lockwarden computed {pronoun} from the {packages} on {' and '.join(sorted(set(mirrors)))}."
 
 
 def describe_unsigned_package(provider: ProviderReview, row: HashRow) -> str:

@@ -145,8 +145,11 @@ def order_footer(
         next_steps = [action for action in ("undo", "fix") if offered[action] and view.files.history]
         return [*next_steps, "close", *key_actions, "finding(1)", "app.help", "leave"]
     actions = [action for action, is_offered in offered.items() if is_offered]
-    actions += filter(is_enabled, ("versions", "deny"))
-    actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base", "modules"]
+    if state.is_hash_focused:
+        actions.sort(key=lambda action: action not in {"write", "decide"})
+    actions += filter(is_enabled, ["versions"])
+    actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base"]
+    actions += filter(is_enabled, ["deny", "modules"])
     actions = _put_retry_first(actions, view)
     if is_in_tab:
         return ["back", *actions, "help", "leave"]

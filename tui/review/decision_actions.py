@@ -12,7 +12,7 @@ from textual.screen import Screen
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.editing.bulk_decisions import accept_suggested, decide_next
 from lockwarden.core.review.editing.recording import filter_approvable_rows
-from lockwarden.core.review.editing.stale_rows import build_hash_keys
+from lockwarden.core.review.editing.stale_rows import build_hash_keys, find_hash_row
 from lockwarden.core.review.gate.new_packages import select_suggested
 from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.model.provider_review import ProviderReview
@@ -47,7 +47,7 @@ class DecisionActions:
         self._shared_steps: list[_SharedStep] = []
 
     def decide(self, review: Review, state: ReviewState) -> None:
-        """Cycle the decision for the selected hash or marked range."""
+        """Flip the box of the selected hash or marked range."""
         provider = transitions.get_selected_provider(state, review)
         if provider is None or state.hash is None:
             return
@@ -64,7 +64,12 @@ class DecisionActions:
         def apply_step(reviews: Sequence[Review]) -> None:
             step = decide_next(reviews[0], provider, marked, focused)
             after = review.decisions.decide(step.decisions)
-            self.apply(after, step.summary or describe_decision_step(review.decisions, after, review))
+            summary = step.summary or describe_decision_step(review.decisions, after, review)
+            kept = (find_hash_row(provider, key) for key, decision in step.decisions if decision is not Decision.DROP)
+            # A box is no approval.
+            if any(row is not None and row.is_blocking for row in kept):
+                summary += "; the check still fails"
+            self.apply(after, summary)
 
         if self._input_guard.has_seen(review, *marked, focused):
             self._other_roots.consult([review], select_marked, apply_step)
@@ -217,7 +222,7 @@ def describe_decision_step(before: Decisions, after: Decisions, review: Review) 
     if len(changed) == 1:
         ((key, decision),) = changed.items()
         subject = f"{shorten_hash(key.hash, _HASH_WIDTH)} of {_get_provider_name(key, review)}"
-        return f"leave {subject} undecided" if decision is Decision.UNDECIDED else f"{decision} {subject}"
+        return f"leave {subject} as it is" if decision is Decision.UNDECIDED else f"{decision} {subject}"
     counts = Counter(changed.values())
     parts = [
         f"{decision} {format_count(counts[decision], 'hash', 'hashes')}" for decision in Decision if counts[decision]

@@ -122,13 +122,16 @@ class DetailPane(FrameMixin, Vertical):
             return self.query_one(KeyList)
         return next(body for body in (self.table, self.text, self.diff) if body.display)
 
-    def set_titles(self, name_within: Callable[[int], str], tab: Tab, subtitle: str) -> None:
+    def set_titles(self, name_within: Callable[[int], str], tab: Tab, release: str, counts: str) -> None:
         """Put the root's name and the tabs in the top border. Setting a title repaints the whole pane."""
         available = (self.outer_size.width or self.app.size.width) - _TITLE_MARGIN
         tabs = _render_tabs(tab, is_compact=False)
         if tabs.cell_length + _MIN_NAME_WIDTH > available:
             tabs = _render_tabs(tab, is_compact=True)
         name = name_within(max(0, available - tabs.cell_length - 4))
+        # The list names the release too, so it is shortened before the counts.
+        suffix = f", {counts}" if counts else ""
+        subtitle = shorten_middle(release, max(_MIN_NAME_WIDTH, available - len(suffix))) + suffix
         if self._titles == (name, tab, subtitle, available):
             return
         self._titles = (name, tab, subtitle, available)

@@ -26,7 +26,6 @@ from lockwarden.tui.render.rule_review import render_rule_problems
 from lockwarden.tui.render.styles import UNWRITTEN
 from lockwarden.tui.render.text import join_spaced, render_plain, shorten_middle
 from lockwarden.tui.review.detail_pane import DetailPane
-from lockwarden.tui.review.hash_table import add_early_facts, build_hash_lines
 from lockwarden.tui.review.header import Header, build_headline
 from lockwarden.tui.review.pane_content import PaneContent, lay_out_pane, measure_essentials
 from lockwarden.tui.review.review_list import ReviewList
@@ -37,8 +36,8 @@ from lockwarden.tui.state.early_facts import EarlyRows, add_mirror_download
 from lockwarden.tui.state.entry_diffs import list_entry_diffs
 from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.filters import explain_unmatched_value
+from lockwarden.tui.state.hash_lines import add_early_facts, build_hash_lines, describe_lock_states
 from lockwarden.tui.state.listing import Row, RowKind
-from lockwarden.tui.state.mismatches import find_mismatched_hashes
 from lockwarden.tui.state.review_state import Pane, Tab
 from lockwarden.tui.state.view import View
 from lockwarden.tui.state.write_status import hides_result
@@ -72,7 +71,7 @@ class ReviewRenderer:
         self.draw_list_titles(view)
 
         pane = self._screen.query_one(DetailPane)
-        pane.set_titles(partial(self._name_selection, view), view.state.tab, _describe_selection(view))
+        pane.set_titles(partial(self._name_selection, view), view.state.tab, _name_release(view), _count_hashes(view))
         has_placeholder = view.session.placeholder is not None and view.row is not None
         pane.explanation.display = view.row is not None and not has_placeholder
         with use_keys_of(self._screen):
@@ -182,8 +181,7 @@ class ReviewRenderer:
             self._draw_hashes(pane, view, review, provider)
             pane.show_inline_diff(content)
             if hash_row is not None and state.is_hash_focused:
-                mismatch = find_mismatched_hashes(provider, review.context).get(hash_row.hash)
-                pane.reason.show(lambda width: tuple(render_main_reason(provider, hash_row, width, mismatch)))
+                pane.reason.show(lambda width: tuple(render_main_reason(provider, hash_row, width, review.context)))
         elif content.diff:  # A removed provider has no hashes, so its diff takes their place.
             pane.show_body(pane.text)
             pane.text.show((state.row, state.root, state.provider), (content,), lambda _: content.diff)
@@ -204,27 +202,28 @@ class ReviewRenderer:
         if provider.is_pending:
             early = self._early_rows.find(review, provider, view.session.progress)
             lines = add_early_facts(lines, early, review.platforms, is_running=not view.overview.is_stopped)
-        pane.table.show(lines, state.hash, compared=review.context.change.can_compare)
+        pane.table.show(lines, state.hash)
 
 
 def _is_edited_release(row: Row) -> bool:
     return row.kind is RowKind.RELEASE and row.group is not None and row.group.key.edit is not Edit.NONE
 
 
-def _describe_selection(view: View) -> str:
-    """Name the release in the pane, and count its hashes."""
-    entry, provider, review = view.entry, view.provider, view.review
-    if entry is None:
-        return ""
-    release = f"{view.overview.name_provider(entry.key.address)} {entry.key.version}"
+def _name_release(view: View) -> str:
+    entry = view.entry
+    return "" if entry is None else f"{view.overview.name_provider(entry.key.address)} {entry.key.version}"
+
+
+def _count_hashes(view: View) -> str:
+    provider, review = view.provider, view.review
     if provider is None or review is None or view.state.tab is not Tab.HASHES:
-        return release
+        return ""
     if marked := transitions.get_marked_keys(view.state, review):
-        return f"{release}, {format_count(len(marked), 'hash', 'hashes')} selected"
+        return f"{format_count(len(marked), 'hash', 'hashes')} selected"
     if view.state.hash_filter.active:
         shown = len(transitions.filter_rows(view.state, provider))
-        return f"{release}, {shown} of {format_count(len(provider.rows), 'hash', 'hashes')} shown"
-    return f"{release}, {format_count(entry.summary.counts.total, 'locked hash', 'locked hashes')}"
+        return f"{shown} of {format_count(len(provider.rows), 'hash', 'hashes')} shown"
+    return describe_lock_states(review, provider)
 
 
 def _render_text_tab(view: View, width: int) -> Iterator[Content]:

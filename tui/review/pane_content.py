@@ -10,10 +10,11 @@ from textual.content import Content
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_concerns import KEY_CODES
 from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.mirrors.subject import omit_repeated_mismatches
 from lockwarden.tui.render import explanation
 from lockwarden.tui.render.entry_diffs import render_inline_diffs
 from lockwarden.tui.render.explanation import Situation
-from lockwarden.tui.render.facts import Fact, Place, list_facts, list_notes, render_facts
+from lockwarden.tui.render.facts import Fact, Place, list_cautions, list_facts, list_notes, render_facts
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.root_names import name_root
@@ -30,6 +31,7 @@ _REASON_LINES: Final = 2
 """Below the focused table, these explain the selected hash."""
 _MAX_NAMED_ROOTS: Final = 3
 _MIN_EXPLANATION_LINES: Final = 4
+_MIN_FOCUSED_EXPLANATION_LINES: Final = 2
 _MIN_TAB_LINES: Final = 3
 """The hash table's header and its first two hashes."""
 _MIN_HASHES: Final = 6
@@ -47,7 +49,9 @@ class PaneContent(NamedTuple):
 
 def measure_essentials(view: View, situation: Situation, width: int) -> int:
     """Return the number of lines for the first problem, the names of the others, and the first hashes."""
-    return len(_render_problems(view, situation, width, 0)) + _measure_table(view, _MIN_HASHES)
+    hashes = _MIN_FOCUSED_HASHES if view.state.is_hash_focused else _MIN_HASHES
+    problems = _render_problems(view, situation, width, 0)
+    return len(problems) + _measure_cautions(view, width) + _measure_table(view, hashes)
 
 
 def lay_out_pane(view: View, situation: Situation, width: int, height: int) -> PaneContent:
@@ -61,7 +65,7 @@ def lay_out_pane(view: View, situation: Situation, width: int, height: int) -> P
     else:
         room = height - _measure_table(view, _MIN_FOCUSED_HASHES)
 
-    problems = _render_problems(view, situation, width, room)
+    problems = _render_problems(view, situation, width, room - _measure_cautions(view, width))
     facts = list(_list_facts(view))
     if view.state.tab is Tab.HASHES:
         facts = _drop_repeats(facts, view)
@@ -73,6 +77,9 @@ def lay_out_pane(view: View, situation: Situation, width: int, height: int) -> P
     lines = problems + render_facts(facts, width, room - len(problems))
     if is_above_table and len(lines) < room:
         lines.append(_BLANK)
+    # The user has moved to the table to decide about the hashes, so they keep their room.
+    if view.state.is_hash_focused:
+        return PaneContent(_cut(lines, max(_MIN_FOCUSED_EXPLANATION_LINES, room)))
     return PaneContent(_cut(lines, max(_MIN_EXPLANATION_LINES, height - _MIN_TAB_LINES)))
 
 
@@ -84,6 +91,14 @@ def _measure_table(view: View, max_hashes: int | None = None) -> int:
     if view.state.is_hash_focused:
         height += _REASON_LINES
     return height
+
+
+def _measure_cautions(view: View, width: int) -> int:
+    """Return the lines to keep free for them. Below the focused table, the selected hash's reason says the same."""
+    state = view.state
+    if view.review is None or view.provider is None or state.tab is not Tab.HASHES or state.is_hash_focused:
+        return 0
+    return len(render_facts(list_cautions(view.review, view.provider), width))
 
 
 def _fit_diff(view: View, width: int, height: int) -> tuple[Content, ...]:
@@ -118,8 +133,14 @@ def _render_problems(view: View, situation: Situation, width: int, max_lines: in
         concerns = tuple(sorted(concerns, key=lambda concern: concern.code not in KEY_CODES))
     chosen = choose_steps(view, situation)
     steps = explanation.fold_mismatches({concern: chosen[concern].text for concern in concerns})
-    lines = list(_render_status(view, width))
-    return lines + explanation.render_concerns(list(steps), list(steps.values()), width, max_lines - len(lines))
+    if view.provider is not None:
+        steps = {concern: steps[concern] for concern in omit_repeated_mismatches(steps, view.provider)}
+    status = list(_render_status(view, width))
+    room = max_lines - len(status)
+    lines = explanation.render_concerns(list(steps), list(steps.values()), width, room)
+    if view.state.is_hash_focused and lines and len(lines) > room > 0:
+        lines = explanation.render_briefly(list(steps), next(iter(steps.values())), width, room)
+    return status + lines
 
 
 def _drop_repeats(facts: Sequence[Fact], view: View) -> list[Fact]:
@@ -146,6 +167,8 @@ def _render_status(view: View, width: int) -> Iterator[Content]:
 
 def _list_facts(view: View) -> Iterator[Fact]:
     review, entry, row = view.review, view.entry, view.row
+    if review is not None and view.provider is not None and view.state.tab is Tab.HASHES:
+        yield from list_cautions(review, view.provider)
     is_folded = row is not None and row.is_foldable and row.key not in view.state.options.expanded
     has_several_releases = row is not None and row.kind in {RowKind.RELEASES, RowKind.LOCK_FILE}
     # The other facts would otherwise read as those of the whole row.

@@ -1,11 +1,15 @@
 """Find the hashes that an open package mismatch is about. They are only shown, and no verdict reads them."""
 
+from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.reports.model.hash_results import HashResult
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.own_builds.builds_to_approve import iter_mismatched_builds
+from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.package_approvals import find_package_approval
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, Platform
 
 
@@ -46,3 +50,22 @@ def _find_published_platforms(hash_: Hash, evidence: Evidence) -> set[Platform]:
         if is_from_origin and observation.platform is not None:
             platforms.add(observation.platform)
     return platforms
+
+
+def find_unapproved_source(provider: ProviderReview, row: HashRow, context: ReviewContext) -> str:
+    """Name the mirror if a hash is "verified" only because it was computed from that mirror's unconfirmed package."""
+    audit, disposition = provider.audit, row.disposition
+    is_confirmed = row.is_published or row.verdict is Verdict.NEW
+    if audit is None or is_confirmed or not disposition.verified_locally:
+        return ""
+    is_signed = disposition.signed_by_gpg_key_ids or disposition.signed_otherwise_by
+    if is_signed or find_archive_signers(row, provider.rows):
+        return ""
+    # An expired or unmerged approval has its own explanation.
+    lookups = (context.find_approval, context.find_proposed_approval, context.find_expired_approval)
+    if any(find(provider.entry, row.hash, row.platforms) for find in lookups):
+        return ""
+    sources = [observation.source for observation in row.observations if isinstance(observation, ComputedLocally)]
+    if not sources or (audit.origin is not None and audit.origin.source.id in sources):
+        return ""
+    return audit.name_source(sources[0])

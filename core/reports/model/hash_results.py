@@ -77,18 +77,3 @@ def _classify_blocking(provider: ProviderReview, row: HashRow) -> HashResult:
     if any(isinstance(observation, ComputedLocally) for observation in row.observations):
         return HashResult.UNTRUSTED_PACKAGE
     return HashResult.UNCONFIRMED
-
-
-def is_mirror_download_skipped(provider: ProviderReview, row: HashRow) -> bool:
-    """Return whether a mirror lists the hash for a package that this run did not try to download from it."""
-    if row.computed or provider.audit is None:
-        return False
-    is_listed = False
-    for result in provider.audit.source_answers:
-        listed_for = {seen.platform for seen in row.observations if seen.source == result.source.id}
-        # The download did not have the listed hash.
-        if any(package.platform in listed_for for package in result.packages):
-            return False
-        if listed_for and result.source.kind.traits.is_mirror:
-            is_listed = True
-    return is_listed

@@ -158,7 +158,10 @@ def _identify_release(review: Review, provider: ProviderReview) -> ReleaseKey:
 
 
 def group_entries(entries: Iterable[RootEntry]) -> list[ReleaseGroup]:
-    """Return the groups, most urgent first. Among equally urgent ones, changes come first, then the most used."""
+    """Return the groups, most urgent first. Among equally urgent ones, changes come first, then the most used.
+
+    Equally urgent versions of one provider stay together.
+    """
     by_release: defaultdict[ReleaseKey, defaultdict[EntrySummary, list[RootEntry]]] = defaultdict(
         lambda: defaultdict(list)
     )
@@ -171,15 +174,25 @@ def group_entries(entries: Iterable[RootEntry]) -> list[ReleaseGroup]:
             key=lambda variant: (variant.summary.attention, not variant.summary.is_fixable, -len(variant.entries))
         )
         groups.append(ReleaseGroup(key, tuple(variants)))
-    return sorted(groups, key=_rank_group)
+    uses: Counter[tuple[_Urgency, ProviderAddress]] = Counter()
+    for group in groups:
+        uses[_rank_urgency(group), group.key.address] += group.root_count
+
+    def rank(group: ReleaseGroup) -> tuple[object, ...]:
+        key, urgency = group.key, _rank_urgency(group)
+        provider = -uses[urgency, key.address], key.address.sort_key
+        return urgency, provider, -group.root_count, key.version, key.edit.value
+
+    return sorted(groups, key=rank)
 
 
-def _rank_group(group: ReleaseGroup) -> tuple[object, ...]:
-    key = group.key
+type _Urgency = tuple[Attention, bool, bool]
+
+
+def _rank_urgency(group: ReleaseGroup) -> _Urgency:
     # A pending release keeps its place, so that rows do not jump when it passes.
     attention = min(group.attention, Attention.PENDING)
-    urgency = (attention, key.edit is Edit.NONE, key.edit is Edit.REMOVED)
-    return *urgency, -group.root_count, key.address.sort_key, key.version, key.edit.value
+    return attention, group.key.edit is Edit.NONE, group.key.edit is Edit.REMOVED
 
 
 def format_root(lock_file: str) -> str:

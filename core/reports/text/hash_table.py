@@ -5,6 +5,7 @@ from typing import Final
 
 from lockwarden.core.evidence.dispositions import HashDisposition
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult, format_source
+from lockwarden.core.reports.model.hash_facts import collect_listed_schemes, get_listed, get_verified
 from lockwarden.core.reports.model.report import Item
 from lockwarden.core.reports.text.keys import collect_locked_hashes, summarize_key, summarize_other_signature
 from lockwarden.core.review.model.decisions import Decision
@@ -19,8 +20,7 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.mentions import mentions
 
 _HEADINGS: Final = ("Verdict", "Platform", "Hash", "Signed by", "Listed", "Verified", "Decision", "Line")
-_YES: Final = "yes"
-_NO: Final = "-"
+_NONE: Final = "-"
 
 
 def build_hash_table(review: Review, provider: ProviderReview) -> Item:
@@ -35,7 +35,8 @@ def build_hash_table(review: Review, provider: ProviderReview) -> Item:
             f"signature: {summarize_other_signature(signing, collect_locked_hashes([provider.entry]))}"
             for signing in collect_other_signings(review.context, audit)
         )
-    table = (_HEADINGS, *(_build_cells(review, provider, row) for row in provider.rows))
+    listed_schemes = collect_listed_schemes(provider.rows)
+    table = (_HEADINGS, *(_build_cells(review, provider, row, listed_schemes) for row in provider.rows))
     return Item(
         f"{provider.address} {provider.entry.version}{constraints}{summary}", details=tuple(details), table=table
     )
@@ -65,18 +66,20 @@ def _format_chains(result: SourceResult) -> Iterator[str]:
         yield from (f"  {name} {value}" for name, value in describe_chain_steps(result, chain))
 
 
-def _build_cells(review: Review, provider: ProviderReview, row: HashRow) -> tuple[str, ...]:
+def _build_cells(
+    review: Review, provider: ProviderReview, row: HashRow, listed_schemes: frozenset[str]
+) -> tuple[str, ...]:
     disposition = row.disposition
     indirect = ", ".join(f"via {key_id}" for key_id in find_archive_signers(row, provider.rows))
     return (
         "waiting" if provider.is_pending else row.verdict.value,
         row.display_label,
         row.hash.text,
-        _format_signers(disposition) or indirect or _NO,
-        _YES if disposition.reported_by_registry else _NO,
-        _YES if disposition.verified_locally else _NO,
+        _format_signers(disposition) or indirect or _NONE,
+        get_listed(provider, row, listed_schemes).value,
+        get_verified(provider, row).value,
         format_decision(review.get_decision(provider, row), row),
-        _NO if row.line is None else str(row.line),
+        _NONE if row.line is None else str(row.line),
     )
 
 

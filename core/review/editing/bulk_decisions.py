@@ -51,12 +51,8 @@ def decide_next(
     first_choice = cycle_decision(review.get_decision(provider, row), allowed)
     rows = {key: hash_row for key in keys or (focused,) if (hash_row := find_hash_row(provider, key)) is not None}
     if len(keys) < 2:
-        return BulkDecision(
-            decisions=tuple(
-                (key, first_choice) for key in _partition_eligible(first_choice, (), provider, rows, is_range=False)[0]
-            ),
-            summary="",
-        )
+        choices, _ = _partition_eligible(first_choice, (), provider, rows, is_range=False)
+        return BulkDecision(decisions=tuple(choices), summary="")
     replacements: Collection[Hash] = ()
     if not provider.is_pending:
         replacements = find_possible_replacements(provider, review.context, review.evidence[provider.address])
@@ -64,16 +60,13 @@ def decide_next(
     start = allowed.index(first_choice)
     for decision in (*allowed[start:], *allowed[:start]):
         eligible, skipped = _partition_eligible(decision, replacements, provider, rows, is_range=True)
-        if any(review.get_decision(provider, rows[key]) is not decision for key in eligible):
-            decided = tuple((key, decision) for key in eligible)
-            return BulkDecision(decisions=decided, summary=_summarize(decision, len(eligible), skipped) + skipped_note)
+        if any(review.get_decision(provider, rows[key]) is not choice for key, choice in eligible):
+            summary = _summarize(decision, len(eligible), skipped) + skipped_note
+            return BulkDecision(decisions=tuple(eligible), summary=summary)
         if not eligible:
             skipped_note += f"; “{decision}” skipped: {', '.join(skipped)}"
     eligible, skipped = _partition_eligible(first_choice, replacements, provider, rows, is_range=True)
-    return BulkDecision(
-        decisions=tuple((key, first_choice) for key in eligible),
-        summary=_summarize(first_choice, len(eligible), skipped),
-    )
+    return BulkDecision(decisions=tuple(eligible), summary=_summarize(first_choice, len(eligible), skipped))
 
 
 def _partition_eligible(
@@ -83,25 +76,29 @@ def _partition_eligible(
     rows: Mapping[HashKey, HashRow],
     *,
     is_range: bool,
-) -> tuple[list[HashKey], Counter[str]]:
+) -> tuple[list[Choice], Counter[str]]:
     """Return the hashes that allow the decision, and the number skipped for each reason."""
-    eligible: list[HashKey] = []
+    eligible: list[Choice] = []
     skipped = Counter[str]()
     for key, row in rows.items():
         exclusion = find_range_exclusion(row, decision, key_changed=provider.key_changed) if is_range else ""
-        if exclusion:
+        if exclusion and decision is Decision.KEEP and row.locked:
+            # The drop is withdrawn, but no report may say that the user has chosen to keep this hash.
+            eligible.append((key, Decision.UNDECIDED))
+        elif exclusion:
             skipped[exclusion] += 1
         elif is_range and decision is Decision.ADD and row.hash in replacements:
             skipped["a package that may replace a locked one must be added hash by hash"] += 1
         elif decision not in list_allowed_decisions(row.verdict, usable=row.hash.usable):
             skipped[f"“{decision}” does not apply"] += 1
         else:
-            eligible.append(key)
+            eligible.append((key, decision))
     return eligible, skipped
 
 
 def _summarize(decision: Decision, total: int, skipped: Counter[str]) -> str:
-    parts = [f"{decision}: {format_count(total, 'hash', 'hashes')}"]
+    verb = "do not add" if decision is Decision.UNDECIDED else decision
+    parts = [f"{verb}: {format_count(total, 'hash', 'hashes')}"]
     parts += [f"{count} skipped: {reason}" for reason, count in skipped.items()]
     return "; ".join(parts)
 

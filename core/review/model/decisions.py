@@ -72,11 +72,9 @@ def get_default_decision(verdict: Verdict) -> Decision:
 
 
 def list_allowed_decisions(verdict: Verdict, *, usable: bool) -> tuple[Decision, ...]:
-    """Return the allowed decisions in cycling order, most likely first."""
+    """Return the allowed decisions in cycling order. The first edits the lock file, and the second does not."""
     match verdict:
-        case Verdict.DISOWNED | Verdict.UNEXPLAINED:
-            return (Decision.DROP, Decision.KEEP, Decision.UNDECIDED)
-        case Verdict.CONFIRMED | Verdict.UNCHECKED:
+        case Verdict.DISOWNED | Verdict.UNEXPLAINED | Verdict.CONFIRMED | Verdict.UNCHECKED:
             return (Decision.DROP, Decision.KEEP)
         case Verdict.NEW | Verdict.OFFERED:
             return (Decision.ADD, Decision.UNDECIDED) if usable else (Decision.UNDECIDED,)

@@ -70,7 +70,7 @@ def test_approved_hash_is_verified_only_in_the_session_that_downloaded_it(projec
 
     async def look_again(d: Driver) -> None:
         await d.apply_filter("verdict:approved")
-        assert read_cells(d, own_build)[-2:] == ["skipped", "approved"]
+        assert read_cells(d, own_build)[-3:] == ["not", "down…", "approved"]
 
     repository.open(approve_build, source=("direct", MIRROR_URL), size=(100, 40))
     # Without a named platform, every run would download the approved build.

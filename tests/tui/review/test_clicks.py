@@ -18,10 +18,10 @@ async def check_list_table_and_footer_are_clickable(d: Driver) -> None:
     await click_text(d, "corp/edge  ")
     assert d.provider.address == EDGE.address
     good = d.visible_hashes[3].hash
-    await click_text(d, good.text[:9])
+    await click_text(d, good.text[:7])
     assert d.row.hash == good
     assert d.state.is_hash_focused
-    await click_text(d, good.text[:9])
+    await click_text(d, good.text[:7])
     assert d.shows(DetailScreen)
     await d.press("escape")
     await d.click("#keys", offset=(d.lines[-1].index("space"), 0))

@@ -61,9 +61,9 @@ def test_status_line_names_decided_hash_and_provider() -> None:
         for key, expected in (
             ("space", f" drop {start}"),
             ("space", f" keep {start}"),
-            ("space", f" leave {start}"),
-            ("z", f" undone: leave {start}"),
-            ("Z", f" redone: leave {start}"),
+            ("space", f" drop {start}"),
+            ("z", f" undone: drop {start}"),
+            ("Z", f" redone: drop {start}"),
         ):
             await d.press(key)
             assert d.message.startswith(expected.lstrip())

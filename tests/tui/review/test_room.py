@@ -11,7 +11,7 @@ def test_hashes_keys_and_diff_get_their_room() -> None:
         for address in d.listed:
             await d.select(address)
             if d.view.provider is not None:
-                rows = re.findall(r"^│ . [ +-] (?:h1|zh):", d.text, re.MULTILINE)
+                rows = re.findall(r"^│ \[.\] . (?:h1|zh):", d.text, re.MULTILINE)
                 assert len(rows) >= min(6, len(d.visible_hashes)), d.text
 
         await d.select(GAUGE.address)

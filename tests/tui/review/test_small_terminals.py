@@ -29,7 +29,7 @@ def test_upgrade_costs_the_other_releases_no_line(names, count) -> None:
     audits = tuple(map(beside_origin, (old, new, *others)))
 
     async def scenario(d: Driver) -> None:
-        if names[0] not in d.text:
+        if "other releases" in d.text:
             await d.press("v")
         rows = [" ".join(line.split("││")[0].split()) for line in d.lines]
         for name in names:

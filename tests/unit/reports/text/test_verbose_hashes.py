@@ -2,6 +2,7 @@
 
 from fakes.lock_files import PLANTED
 from fakes.mirrored_roots import beside_origin, render_approval, serve
+from fakes.releases import audit, origin, release
 from fakes.repositories import AMD, ARM, NEW_KEY, WIDGET, Root, audit_roots, entry, pin
 from msgspec.structs import replace
 
@@ -38,3 +39,16 @@ def test_archive_that_was_never_hashed_lends_no_signer_to_a_real_download():
     claim = replace(dict(REBUILT.observations)[OWN], package_zh=WIDGET.manifest, refused="the bundle is not trusted")
     mirror = replace(REBUILT, observations=(*REBUILT.observations, (OWN, claim)))
     assert read_column("Signed by", [OWN], mirror) == ["-"]
+
+
+def test_signed_zh_of_an_unpinned_key_is_not_called_unverified():
+    item = release(str(WIDGET.address), "1.2.0")
+    root = Root(entry(item, h1=[AMD]), policy=pin(NEW_KEY.fingerprint))
+    review = audit_roots({"a": root}, (audit(item, origin(item, downloaded=[AMD])),)).session.review
+    headings, *rows = build_hash_table(review, review.providers[0]).table
+    verified = {row[headings.index("Hash")]: row[headings.index("Verified")] for row in rows}
+    assert [verified[hash_.text] for hash_ in (item.zh(AMD), item.zh(ARM), item.manifest)] == [
+        "yes",
+        "not downloaded",
+        "n/a",
+    ]

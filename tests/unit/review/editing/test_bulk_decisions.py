@@ -30,7 +30,7 @@ def test_single_hash_cycles_through_allowed_decisions() -> None:
         review = apply_choices(review, *bulk.decisions)
         steps.append(bulk.decisions)
 
-    assert steps == [((SUSPECT, Decision.DROP),), ((SUSPECT, Decision.KEEP),), ((SUSPECT, Decision.UNDECIDED),)]
+    assert steps == [((SUSPECT, Decision.DROP),), ((SUSPECT, Decision.KEEP),), ((SUSPECT, Decision.DROP),)]
     assert not bulk.summary
 
 
@@ -76,28 +76,23 @@ def test_finding_in_range_can_be_dropped_but_not_kept() -> None:
     kept = decide_next(without_other_roots(dropped), edge(dropped), keys, confirmed)
 
     assert (SUSPECT, Decision.DROP) in decide_next(without_other_roots(review), provider, keys, confirmed).decisions
-    assert {decision for _, decision in kept.decisions} == {Decision.KEEP}
-    assert SUSPECT not in [key for key, _ in kept.decisions]
-    assert "1 skipped: hashes that fail" in kept.summary
+    assert {decision for key, decision in kept.decisions if key != SUSPECT} == {Decision.KEEP}
+    assert dict(kept.decisions)[SUSPECT] is Decision.UNDECIDED
 
 
-def test_decision_cycle_skips_ineligible_hashes() -> None:
+def test_range_withdraws_the_drop_of_a_bad_hash_without_deciding_to_keep_it() -> None:
     review = audited()
     confirmed = HashKey.from_hash(EDGE.address, EDGE.manifest)
     marked = (SUSPECT, confirmed)
     steps = []
-    for _ in range(4):
+    for _ in range(3):
         bulk = decide_next(without_other_roots(review), edge(review), marked, SUSPECT)
         review = apply_choices(review, *bulk.decisions)
         steps.append((bulk.decisions, bulk.summary))
 
     assert steps == [
         (((SUSPECT, Decision.DROP), (confirmed, Decision.DROP)), "drop: 2 hashes"),
-        (
-            ((confirmed, Decision.KEEP),),
-            "keep: 1 hash; 1 skipped: hashes that fail the check must be reviewed one by one",
-        ),
-        (((SUSPECT, Decision.UNDECIDED),), "undecided: 1 hash; 1 skipped: “undecided” does not apply"),
+        (((SUSPECT, Decision.UNDECIDED), (confirmed, Decision.KEEP)), "keep: 2 hashes"),
         (((SUSPECT, Decision.DROP), (confirmed, Decision.DROP)), "drop: 2 hashes"),
     ]
 
@@ -187,7 +182,6 @@ def test_key_change_disables_bulk_accept() -> None:
     assert {decision for _, decision in dropped.decisions} == {Decision.DROP}
     assert {decision for _, decision in kept.decisions} == {Decision.UNDECIDED}
     assert "7 hashes" in kept.summary
-    assert "“keep” skipped" in kept.summary
     assert single.decisions == ((keys[0], Decision.KEEP),)
     assert accept_suggested(without_other_roots(review), [provider], review, list_all_keys(review)).decisions == ()
     assert (

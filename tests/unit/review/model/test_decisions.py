@@ -74,8 +74,8 @@ def test_undo_then_redo_restores_the_exact_state(steps: list[tuple[HashKey, Deci
     [
         (Verdict.CONFIRMED, Decision.KEEP, None, (Decision.DROP, Decision.KEEP)),
         (Verdict.UNCHECKED, Decision.KEEP, None, (Decision.DROP, Decision.KEEP)),
-        (Verdict.DISOWNED, Decision.UNDECIDED, None, (Decision.DROP, Decision.KEEP, Decision.UNDECIDED)),
-        (Verdict.UNEXPLAINED, Decision.UNDECIDED, None, (Decision.DROP, Decision.KEEP, Decision.UNDECIDED)),
+        (Verdict.DISOWNED, Decision.UNDECIDED, None, (Decision.DROP, Decision.KEEP)),
+        (Verdict.UNEXPLAINED, Decision.UNDECIDED, None, (Decision.DROP, Decision.KEEP)),
         (Verdict.NEW, Decision.UNDECIDED, Decision.ADD, (Decision.ADD, Decision.UNDECIDED)),
         (Verdict.OFFERED, Decision.UNDECIDED, None, (Decision.ADD, Decision.UNDECIDED)),
     ],
@@ -94,12 +94,12 @@ def test_malformed_hash_cannot_be_added() -> None:
     assert list_allowed_decisions(Verdict.OFFERED, usable=False) == (Decision.UNDECIDED,)
 
 
-def test_finding_cycles_through_drop_keep_undecided() -> None:
+def test_finding_alternates_between_drop_and_keep() -> None:
     allowed = list_allowed_decisions(Verdict.DISOWNED, usable=True)
     seen = [Decision.UNDECIDED]
     for _ in range(3):
         seen.append(cycle_decision(seen[-1], allowed))
-    assert seen == [Decision.UNDECIDED, Decision.DROP, Decision.KEEP, Decision.UNDECIDED]
+    assert seen == [Decision.UNDECIDED, Decision.DROP, Decision.KEEP, Decision.DROP]
 
 
 def test_stale_decision_restarts_the_cycle() -> None:

@@ -18,7 +18,7 @@ def describe(*choices: tuple[HashKey, Decision]) -> str:
 def test_single_decision_names_hash_and_provider() -> None:
     assert describe((SUSPECT, Decision.DROP)).startswith(f"drop {PLANTED.text[:8]}")
     assert describe((SUSPECT, Decision.DROP)).endswith(" of corp/edge")
-    assert describe((SUSPECT, Decision.UNDECIDED)).endswith(" of corp/edge undecided")
+    assert describe((SUSPECT, Decision.UNDECIDED)).endswith(" of corp/edge as it is")
 
 
 def test_multiple_decisions_are_counted_by_kind() -> None:

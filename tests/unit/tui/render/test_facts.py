@@ -68,7 +68,7 @@ def test_hashes_that_can_be_added_are_not_called_verified():
 
     new_rows = [row for row in view.provider.rows if not row.locked]
     assert sorted(row.disposition.verified_locally for row in new_rows) == [False, False, True]
-    assert read_facts(view)["Not locked"] == "3 hashes that you can add"
+    assert read_facts(view)["Can add"] == "3 new hashes"
 
 
 def test_versions_are_aligned_and_long_roots_stay_distinct():

@@ -204,3 +204,19 @@ def test_long_names_set_the_column_only_if_every_row_has_one():
     first, second = lay_out(long_names, ABOVE_AT_80)
     assert first.index("1.0.0") == second.index("1.0.0")
     assert lay_out(["acme/a", *long_names], ABOVE_AT_80) == ["acme/a  1.0.0", *(f"{name} 1.0.0" for name in long_names)]
+
+
+def test_folded_row_names_all_its_providers_or_none():
+    okta, grafana = RELEASES["okta/okta"][0], RELEASES["grafana/grafana"][0]
+    unchanged = entry(okta) + entry(grafana)
+    roots = {STAGING: Root(entry(AWS[1]) + unchanged, entry(AWS[0]) + unchanged)}
+    assert read_list(roots, ABOVE_AT_80, is_beside=False)[-1] == "✓ 2 unchanged releases  grafana/grafana, okta/okta"
+    assert read_list(roots, BESIDE_AT_120)[-2:] == ["✓ 2 unchanged releases", "  grafana/grafana, okta/okta"]
+    assert read_list(roots, 26, is_beside=False)[-1] == "✓ 2 unchanged releases"
+
+
+def test_versions_of_one_provider_are_listed_together():
+    okta = entry(RELEASES["okta/okta"][0])
+    texts = (entry(AWS[0]) + okta, entry(AWS[0]) + okta, entry(AWS[0]), entry(AWS[1]))
+    view = build_view(audit_roots({f"root{number}": Root(text) for number, text in enumerate(texts)}, AUDITS))
+    assert [row.group.key.address.type for row in view.listing.rows] == ["aws", "aws", "okta"]

@@ -1,7 +1,10 @@
 """The detail pane shows the hashes before the facts, and the entry's diff where all of it fits."""
 
+import pytest
 from fakes.lock_files import PLANTED
+from fakes.mirrored_roots import beside_origin, serve
 from fakes.repositories import (
+    AMD,
     OLD,
     OTHERS,
     WIDGET,
@@ -58,3 +61,16 @@ def test_roots_that_are_not_named_are_counted():
     view = build_view(audit_roots(dict.fromkeys("abcdef", Root(entry(WIDGET), entry(OLD)))))
     lines = lay_out_pane(view, Situation(), 86, 36).explanation
     assert any("b, c, d and 2 more" in line.plain for line in lines)
+
+
+@pytest.mark.parametrize("locked", [(), (WIDGET.h1(AMD, build="own"),)])
+def test_mismatch_is_stated_once_with_its_key(locked):
+    audits = (beside_origin(WIDGET, serve(WIDGET, rebuilt=[AMD])),)
+    view = build_view(audit_roots({"a": Root(entry(WIDGET, *locked))}, audits))
+    assert len(view.concerns) > 1
+    for height in (11, 36):
+        lines = [line.plain for line in lay_out_pane(view, Situation(), 300, height).explanation]
+        (problem,) = (line for line in lines if line.startswith(("✗", "▲")))
+        assert "Press C" in problem
+        assert "administrator" not in problem
+        assert lines[lines.index(problem) + 1].startswith("Caution")

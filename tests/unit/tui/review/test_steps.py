@@ -10,7 +10,7 @@ from fakes.repositories import AMD, OLD, ROTATED, WIDGET, Root, audit_roots, bui
 from msgspec.structs import replace
 
 from lockwarden.core.review.model.decisions import HashKey
-from lockwarden.core.values import Action, Hint
+from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.remedies import LockVersion
 from lockwarden.tui.input.keymap import validate_keymap
 from lockwarden.tui.render.explanation import Refusal, Situation
@@ -131,3 +131,14 @@ def test_offered_key_does_not_replace_the_confirmation():
 def test_stored_keymap_keeps_the_keys_of_the_remedies():
     stored = {"review.browse": "t", "review.edit": "C"}
     assert validate_keymap(stored) == stored | {"review.trust": "f2", "review.approve_package": "f3"}
+
+
+@pytest.mark.parametrize("is_enabled", [False, True])
+def test_mirror_package_that_init_would_refuse_names_the_key_that_compares_it(is_enabled):
+    served = serve(WIDGET, rebuilt=[AMD])
+    audits = (beside_origin(WIDGET, served),)
+    view = build_view(audit_roots({"a": Root(entry(WIDGET))}, audits))
+    (concern,) = (concern for concern in view.concerns if concern.code is ProblemCode.INSTALL_FAILS)
+    step = choose_steps(view, Situation(explain_key=lambda _: "" if is_enabled else "disabled"))[concern]
+    assert step.keys == (("approve package",) if is_enabled else ())
+    assert "administrator" in step.text
