@@ -78,7 +78,7 @@ def build_missing_object_error(operation: str, *, is_partial: bool) -> GitError:
 
 def extract_git_message(result: GitOutput) -> str:
     """Return Git's main error line, redacted and escaped for display."""
-    lines = [line for line in result.stderr.splitlines() if line.strip()]
+    lines = [line for line in result.stderr.replace("\r", "\n").split("\n") if line.strip()]
     error_line = next((line for line in lines if _PREFIX.match(line)), lines[-1] if lines else "")
     message = escape_controls(_SECRETS.sub(r"\1", _PREFIX.sub("", error_line)))[:MAX_STDERR_LENGTH]
     return message or f"exit code {result.exit_code} with no error message"

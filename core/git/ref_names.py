@@ -171,7 +171,7 @@ def _resolve_symbolic_name(git: Git, name: str) -> str:
     """Return the full ref for a name such as `@{upstream}`, or an empty string."""
     command = ("rev-parse", "--symbolic-full-name", "--verify", "--quiet", "--end-of-options", name)
     result = git.run(*command, operation=f"resolve {escape_controls(name)}")
-    lines = [line for line in os.fsdecode(result.stdout).splitlines() if line != "--end-of-options"]
+    lines = [line for line in os.fsdecode(result.stdout).split("\n") if line not in {"", "--end-of-options"}]
     return lines[0] if result.exit_code == 0 and len(lines) == 1 else ""
 
 

@@ -152,14 +152,19 @@ def find_login_prompt(result: GitOutput) -> str:
 
 def _extract_message(result: GitOutput, environ: Mapping[str, str]) -> str:
     # If SSH fails, Git says only that it could not read from the remote repository.
-    ssh_failure = next(filter(_SSH_FAILURE.match, result.stderr.splitlines()), "")
+    ssh_failure = next(filter(_SSH_FAILURE.match, _split_lines(result.stderr)), "")
     message = _SSH_USER.sub("", ssh_failure) or _select_own_message(result.stderr)
     return extract_git_message(replace(result, stderr=_redact(message, environ)))
 
 
+def _split_lines(stderr: str) -> list[str]:
+    """SSH ends its lines with CRLF. `str.splitlines` would also split a name that contains U+2028."""
+    return stderr.replace("\r", "\n").split("\n")
+
+
 def _select_own_message(stderr: str) -> str:
     """Git writes last. What comes before can be the output of a credential helper or an SSH command."""
-    fatal_lines = [line for line in stderr.splitlines() if line.startswith("fatal: ")]
+    fatal_lines = [line for line in _split_lines(stderr) if line.startswith("fatal: ")]
     if fatal_lines:
         return fatal_lines[-1]
     return stderr

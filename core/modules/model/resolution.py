@@ -165,7 +165,7 @@ def is_short_commit(ref: str) -> bool:
 def find_ref_commit(listing: bytes, ref: str) -> tuple[str, str] | Unresolved:
     """Find `ref` in `git ls-remote` output. Return its commit and a description of the match."""
     refs: dict[str, str] = {}
-    for line in listing.decode("utf-8", "replace").splitlines():
+    for line in listing.decode("utf-8", "replace").split("\n"):
         commit, _, name = line.partition("\t")
         if _FULL_COMMIT.fullmatch(commit):
             refs[name] = commit
