@@ -1,53 +1,19 @@
-"""The base that is chosen for a branch or a CI job."""
+"""The base that is chosen for a branch."""
 
-import json
 import shlex
 from dataclasses import replace
 
 import pytest
+from contract.git.base_choices import MAIN, build_server, choose, clone, edit, find
 
-from lockwarden.core.git.automatic_base import choose_base, find_automatic_base, list_reviewed_branches
+from lockwarden.core.git.automatic_base import list_reviewed_branches
 from lockwarden.core.git.branches import list_long_lived_branches
 from lockwarden.core.git.model import BaseKind
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
-
-MAIN = "refs/remotes/origin/main"
-
-
-def edit(work, name):
-    work.write(name, b"# edited\n")
-    return work.commit(name)
-
-
-def choose(work, **variables):
-    return choose_base(work.repository(), work.environ | variables)
-
-
-def find(*works):
-    return find_automatic_base(UntrustedPaths(tuple(work.folder for work in works)), works[0].environ)
 
 
 @pytest.fixture
 def server(work):
-    """`develop` is ahead of `main`, and `staging` of `develop`. `topic` left `main` before its last commit."""
-    edit(work, "first.tf")
-    edit(work, "second.tf")
-    work.git("checkout", "-b", "topic")
-    edit(work, "topic.tf")
-    work.git("checkout", "main")
-    edit(work, "main.tf")
-    for name in ("develop", "staging"):
-        work.git("checkout", "-b", name)
-        edit(work, f"{name}.tf")
-    work.git("checkout", "main")
-    return work
-
-
-def clone(home, server, *options):
-    work = home.clone(server.folder, "clone", *options)
-    work.git("config", "user.name", "Ada")
-    work.git("config", "user.email", "ada@example.test")
-    return work
+    return build_server(work)
 
 
 class TestBranches:
@@ -81,17 +47,75 @@ class TestBranches:
         assert choose(server).revision == "refs/heads/main"
 
     @pytest.mark.parametrize("name", ["main", "develop", "staging"])
-    def test_long_lived_branch_is_compared_with_head(self, home, server, name):
+    def test_long_lived_branch_is_compared_with_its_remote_until_it_is_pushed(self, home, server, name):
         work = clone(home, server)
         work.git("checkout", name)
-        edit(work, "unpushed.tf")
         assert choose(work).revision == "HEAD"
+
+        edit(work, "unpushed.tf")
+        base = choose(work)
+        assert (base.kind, base.name, base.applies_rules) == (BaseKind.PUSHED, f"origin/{name}", False)
+        assert base.edited_paths == {str(work.folder / "unpushed.tf")}
+        assert choose(work, CI="true").revision == "HEAD"
+
+        work.git("update-ref", f"refs/remotes/origin/{name}", "HEAD")
+        assert choose(work).revision == "HEAD"
+
+    def test_long_lived_branch_does_not_answer_for_what_another_has_pushed(self, home, server):
+        work = clone(home, server)
+        work.git("merge", "--ff-only", "origin/develop")
+        assert choose(work).revision == "HEAD"
+        edit(work, "unpushed.tf")
+        assert choose(work).edited_paths == {str(work.folder / "unpushed.tf")}
+
+    def test_long_lived_branch_that_is_behind_or_has_no_remote_is_compared_with_head(self, home, server):
+        work = clone(home, server)
+        work.git("reset", "--hard", "HEAD~1")
+        assert choose(work).revision == "HEAD"
+        server.git("checkout", "staging")
+        assert choose(server).revision == "HEAD"
 
     def test_default_branch_may_have_any_name(self, home, server):
         server.git("checkout", "topic")
         work = clone(home, server)
         edit(work, "unpushed.tf")
-        assert choose(work).revision == "HEAD"
+        base = choose(work)
+        assert (base.kind, base.name) == (BaseKind.PUSHED, "origin/topic")
+
+    @pytest.mark.parametrize("team", ["origin", "upstream"])
+    def test_main_of_a_contributor_has_had_no_review(self, home, server, team):
+        work = clone(home, server, "--branch=topic", f"--origin={team}")
+        work.git("update-ref", "refs/remotes/ada/main", "HEAD")
+        work.git("symbolic-ref", "refs/remotes/ada/HEAD", "refs/remotes/ada/main")
+        assert choose(work).name == f"{team}/main"
+        assert not [tip for tip in list_long_lived_branches(work.repository().git) if "ada" in tip.ref]
+
+    def test_nearest_of_upstream_and_origin_is_the_base(self, home, server):
+        work = clone(home, server)
+        work.git("checkout", "-b", "mine")
+        work.git("update-ref", "refs/remotes/upstream/main", edit(work, "theirs.tf"))
+        edit(work, "mine.tf")
+        assert choose(work).name == "upstream/main"
+
+    def test_any_remote_counts_without_the_usual_ones(self, home, server):
+        work = clone(home, server, "--branch=topic", "--origin=company")
+        assert choose(work).name == "company/main"
+
+    @pytest.mark.parametrize("separator", ["\u2028", "\u2029", "\x85"])
+    def test_branch_name_may_have_a_line_separator(self, home, server, separator):
+        name = f"fix{separator}typo"
+        server.git("branch", name, "topic")
+        work = clone(home, server, f"--branch={name}")
+        assert choose(work).revision == MAIN
+        assert work.repository().resolve_commit("@{upstream}").ref == f"refs/remotes/origin/{name}"
+
+    def test_clone_without_the_trees_of_the_base_says_so(self, home, server):
+        server.git("config", "uploadpack.allowFilter", "true")
+        work = clone(home, server, "--branch=topic", "--filter=tree:0")
+        missing = find(work)
+        assert (missing.kind, missing.revision) == (BaseKind.BRANCH, "")
+        work.git(*shlex.split(missing.remedy.split("`")[1])[1:])
+        assert find(work).revision == MAIN
 
     @pytest.mark.parametrize("checkout", [["topic"], ["--detach", "origin/topic"], ["-b", "mine"]])
     def test_sandbox_that_contains_head_is_no_base(self, home, server, checkout):
@@ -137,88 +161,3 @@ class TestBranches:
         git = server.repository().git
         assert len(list_long_lived_branches(git)) == 2
         assert len(list_long_lived_branches(git, with_environments=True)) == 3
-
-
-SYSTEMS = {
-    "GitHub": {"GITHUB_BASE_REF": "main", "GITHUB_SHA": "{head}"},
-    "GitHub's queue": {"GITHUB_EVENT_NAME": "merge_group", "GITHUB_REF": "refs/heads/gh-readonly-queue/main/pr-1-ab"},
-    "GitLab": {"CI_MERGE_REQUEST_TARGET_BRANCH_NAME": "main", "CI_COMMIT_SHA": "{head}"},
-    "Azure": {"SYSTEM_PULLREQUEST_TARGETBRANCH": "refs/heads/main", "BUILD_SOURCEVERSION": "{head}"},
-    "Bitbucket": {"BITBUCKET_PR_DESTINATION_BRANCH": "main", "BITBUCKET_COMMIT": "{head}"},
-    "Buildkite": {
-        "BUILDKITE_PULL_REQUEST_BASE_BRANCH": "main",
-        "BUILDKITE_COMMIT": "HEAD",
-        "BUILDKITE_BUILD_CHECKOUT_PATH": "{top}",
-    },
-    "Buildkite's queue": {"BUILDKITE_MERGE_QUEUE_BASE_BRANCH": "main", "BUILDKITE_COMMIT": "{head}"},
-    "Jenkins": {"CHANGE_TARGET": "main", "GIT_COMMIT": "1" * 40, "WORKSPACE": "{top}"},
-    "Atlantis": {"BASE_BRANCH_NAME": "main", "HEAD_COMMIT": "{head:.12}", "DIR": "{top}/envs/dev"},
-}
-
-
-def job_variables(system, work):
-    head = work.git("rev-parse", "HEAD")
-    return {name: value.format(head=head, top=work.folder) for name, value in SYSTEMS[system].items()}
-
-
-class TestJobs:
-    @pytest.mark.parametrize("system", SYSTEMS)
-    def test_advised_fetch_finds_the_target_and_works_twice(self, home, server, system):
-        work = clone(home, server, "--depth=1", "--branch=topic")
-        variables = job_variables(system, work)
-        missing = choose(work, **variables)
-        assert (missing.kind, missing.revision) == (BaseKind.TARGET, "")
-
-        for _ in range(2):
-            work.git(*shlex.split(missing.remedy.split("`")[-2])[1:])
-        base = choose(work, **variables)
-        assert (base.revision, base.applies_rules) == (MAIN, True)
-        assert base.edited_paths == {str(work.folder / "topic.tf")}
-
-    def test_target_without_a_merge_base_is_unusable(self, home, server):
-        work = clone(home, server, "--depth=1", "--no-single-branch", "--branch=topic")
-        assert choose(work, **job_variables("GitLab", work)).revision == ""
-
-    @pytest.mark.parametrize("is_fetched", [True, False])
-    def test_stale_target_is_unusable(self, home, server, is_fetched):
-        work = clone(home, server, "--branch=topic")
-        known = work.git("rev-parse", "HEAD~1") if is_fetched else "1" * 40
-        work.git("update-ref", MAIN, "HEAD~2")
-        assert choose(work, **job_variables("GitLab", work), CI_MERGE_REQUEST_DIFF_BASE_SHA=known).revision == ""
-
-    def test_first_parent_of_the_jobs_merge_stands_in_for_the_target(self, home, server):
-        server.git("checkout", "-b", "merged")
-        server.git("merge", "--no-ff", "-m", "Merge", "topic")
-        work = clone(home, server, "--depth=2", "--branch=merged")
-        base = choose(work, **job_variables("GitHub", work), GITHUB_REF="refs/pull/1/merge")
-        assert base.revision == server.git("rev-parse", "main")
-
-    def test_queued_entry_is_compared_with_the_one_ahead(self, home, server):
-        work = clone(home, server, "--branch=staging")
-        ahead = work.git("rev-parse", "HEAD~1")
-        event = home.folder / "event.json"
-        event.write_text(json.dumps({"merge_group": {"base_ref": "refs/heads/main", "base_sha": ahead}}))
-        assert choose(work, GITHUB_EVENT_NAME="merge_group", GITHUB_EVENT_PATH=str(event)).revision == ahead
-
-    def test_fork_on_bitbucket_cloud_is_not_its_own_base(self, home, server):
-        work = clone(home, server, "--branch=topic")
-        variables = job_variables("Jenkins", work) | {"CHANGE_FORK": "fork"}
-        assert choose(work, **variables, CHANGE_URL="https://github.com/acme/infra/pull/1").revision == MAIN
-
-        variables["CHANGE_URL"] = "https://bitbucket.org/acme/infra/pull-requests/1"
-        assert choose(work, **variables).revision == ""
-        work.git("update-ref", "refs/remotes/upstream/main", MAIN)
-        assert choose(work, **variables).name == "upstream/main"
-
-    @pytest.mark.parametrize("system", ["GitHub", "Jenkins"])
-    def test_another_repository_of_the_job_is_compared_with_head(self, home, server, system):
-        other = home.init("other")
-        edit(other, "other.tf")
-        assert choose(other, **job_variables(system, server)).revision == "HEAD"
-
-    def test_pre_commit_needs_no_target(self, home, server):
-        work = clone(home, server, "--depth=1", "--branch=topic")
-        assert choose(work, **job_variables("GitHub", work), PRE_COMMIT="1").revision == "HEAD"
-
-    def test_variable_with_a_general_name_starts_no_job(self, server):
-        assert choose(server, BASE_BRANCH_NAME="develop").kind is BaseKind.HEAD
