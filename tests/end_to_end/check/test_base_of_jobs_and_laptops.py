@@ -1,0 +1,100 @@
+"""A plain `check` never passes a change that it has not compared, whatever the checkout looks like."""
+
+import shlex
+import shutil
+from pathlib import Path
+
+import pytest
+from end_to_end.support.repositories.fix_project import Project, list_codes
+from end_to_end.support.repositories.rule_changes import MAIN, POLICY, Team
+from fakes.git_commands import git
+
+STRANGER = "new, other key"
+CIRCLECI = {"CI": "true", "CIRCLE_PULL_REQUEST": "https://forge.example/pull/1", "CIRCLE_BRANCH": "change"}
+
+
+@pytest.fixture
+def team(project: Project) -> Team:
+    project.publish("old", STRANGER)
+    team = Team.create(project, dev="old")
+    team.merge()
+    return team
+
+
+def commit_stranger(team: Team) -> None:
+    team.lock("dev", STRANGER)
+    team.project.commit()
+
+
+def check(team: Team, folder: Path, *options: str, expected: int, **variables: str):
+    return team.project.lockwarden.run("check", *options, folder=folder, expected=expected, **variables)
+
+
+def clone_change(team: Team, folder: Path, *options: str) -> Path:
+    team.git("checkout", "-b", "change")
+    commit_stranger(team)
+    team.git("config", "uploadpack.allowFilter", "true")
+    team.git("checkout", "-B", "main", MAIN)
+    team.git("clone", "--branch=change", *options, team.project.directory.as_uri(), str(folder))
+    return folder
+
+
+def read_commands(text: str) -> list[list[str]]:
+    return [shlex.split(words) for words in " ".join(text.split()).split("`")[1::2]]
+
+
+def describe_job(team: Team, workspace: Path) -> dict[str, str]:
+    head = team.git("rev-parse", "change").strip()
+    return {"CI": "true", "GITHUB_BASE_REF": "main", "GITHUB_SHA": head, "GITHUB_WORKSPACE": str(workspace)}
+
+
+def test_commit_on_main_is_reviewed_until_it_is_pushed(team: Team) -> None:
+    team.git("checkout", "-B", "main")
+    commit_stranger(team)
+    team.run("check", expected=1)
+    team.git("update-ref", MAIN, "HEAD")
+    team.run("check")
+
+
+def test_pin_and_then_its_upgrade_pass_on_main(team: Team) -> None:
+    team.merge({POLICY: team.render_pins("old")})
+    team.git("checkout", "-B", "main")
+    team.project.write({POLICY: team.render_pins("old", STRANGER)})
+    team.project.commit()
+    commit_stranger(team)
+    assert team.run("check", "--format=json").report["automatic_base"] == MAIN
+
+
+@pytest.mark.parametrize("kind", ["blob:none", "tree:0"])
+def test_partial_clone_is_incomplete_until_it_has_the_base(team: Team, tmp_path: Path, kind: str) -> None:
+    clone = clone_change(team, tmp_path / "partial", f"--filter={kind}")
+    incomplete = check(team, clone, expected=3).out
+    assert list_codes(incomplete) == ["base-missing"]
+
+    (fetch,) = [words for words in read_commands(incomplete) if words[0] == "git"]
+    git(clone, *fetch[1:])
+    check(team, clone, expected=1)
+
+
+def test_job_compares_a_checkout_below_its_workspace_but_no_archive(team: Team, tmp_path: Path) -> None:
+    workspace = tmp_path / "workspace"
+    clone = clone_change(team, workspace / "infra")
+    job = describe_job(team, workspace)
+    check(team, workspace, "--recursive", expected=1, **job)
+
+    shutil.rmtree(clone / ".git")
+    for options in (["--recursive"], ["--affected-only", "infra/dev"]):
+        assert list_codes(check(team, workspace, *options, expected=3, **job).out) == ["base-missing"]
+    check(team, workspace, "--recursive", "--no-base", expected=0, **job)
+    check(team, clone / "dev", expected=0, **job | {"GITHUB_WORKSPACE": str(tmp_path / "elsewhere")})
+
+
+def test_hint_of_a_job_that_names_no_target_works_at_once(team: Team, tmp_path: Path) -> None:
+    clone = clone_change(team, tmp_path / "job", "--depth=1", "--filter=blob:none")
+    incomplete = check(team, clone, expected=3, **CIRCLECI).out
+    assert list_codes(incomplete) == ["base-missing"]
+
+    fetch, with_base, without_base = read_commands(incomplete)
+    check(team, clone, *without_base, expected=0, **CIRCLECI)
+    git(clone, *fetch[1:])
+    check(team, clone, *with_base, expected=1, **CIRCLECI)
