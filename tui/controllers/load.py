@@ -21,9 +21,9 @@ from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.files import Files, Freshness, restart_audit, resume_audit, with_sessions
-from lockwarden.tui.state.ports import CheckRules, LoadRequest, LoadResult, ReviewSetup
+from lockwarden.tui.state.ports import CheckRules, LoadRequest, LoadResult, ReviewSetup, WeighChange
 from lockwarden.tui.state.reloading import apply_load, needs_new_audit
-from lockwarden.tui.state.rule_review import with_rule_outcomes
+from lockwarden.tui.state.rule_review import with_rule_outcomes, with_weighed_result
 from lockwarden.tui.state.session import count_unsaved_decisions
 
 _RULES_GROUP: Final = "rules"
@@ -196,18 +196,24 @@ class LoadController:
         self._has_asked = False
         self._host.workers.cancel_group(self._host, _RULES_GROUP)
         if loaded.check_rules is not None and loaded.state is not None and loaded.state.rules is not None:
-            run_in_worker(
-                self._host, partial(self._compare_rules, loaded.state.rules, loaded.check_rules), group=_RULES_GROUP
-            )
+            compare = partial(self._compare_rules, loaded.state.rules, loaded.check_rules, loaded.weigh_change)
+            run_in_worker(self._host, compare, group=_RULES_GROUP)
 
-    async def _compare_rules(self, rules: RuleComparison, check_rules: CheckRules) -> None:
+    async def _compare_rules(self, rules: RuleComparison, check_rules: CheckRules, weigh: WeighChange | None) -> None:
         # The review comes first. It also downloads most of the packages that the comparison needs.
         await self._audits.wait()
-        session = self._app.session
+        app, session, weighed = self._app, self._app.session, None
         # The result line then says that no root was checked. The review itself reports such an error.
         with suppress(LockwardenError):
             rules = await check_rules(session.sources, session.platforms)
-        self._app.show(with_rule_outcomes(self._app.files, rules))
+            if weigh is not None:
+                from lockwarden.tui.render.run_result import build_run_result
+
+                await self._audits.wait()  # The user may have started another audit meanwhile.
+                change = build_run_result(with_rule_outcomes(app.files, rules), app.setup)
+                weighed = await weigh(change, session.sources, session.platforms)
+        files = with_rule_outcomes(app.files, rules)
+        app.show(files if weighed is None else with_weighed_result(files, weighed))
 
     def _set_freshness(self, freshness: Freshness) -> None:
         self._app.show(replace(self._app.files, freshness=freshness, loading=""))

@@ -37,7 +37,7 @@ def render_finish(overview: Overview, width: int) -> Iterator[Content]:
     # Half a command would still run.
     if len(lines) > _MAX_COMMAND_LINES or max(map(measure_width, lines)) > width:
         introduction, lines = "To finish, quit and run the printed Git commands.", []
-        if len(finish.commands) > 1:
+        if overview.verdict is not None and overview.verdict.answer is Answer.RULES_FIRST:
             introduction = "To finish, quit and make two commits with the printed Git commands."
     yield render_plain(f"{indicator.glyph} {introduction}", indicator.style)
     yield from (render_plain(line, "$foreground") for line in lines)
@@ -64,6 +64,8 @@ def _list_staging_steps(verdict: CommitVerdict | None) -> tuple[str, ...]:
 
 def _introduce(overview: Overview) -> str:
     """Return the line above the Git commands of `overview.finish`."""
+    if overview.verdict is not None and overview.verdict.answer is Answer.MERGE_RULES_FIRST:
+        return f"Commit the {overview.verdict.subjects[0]} on a new branch, and merge that before this one:"
     if overview.verdict is not None and overview.verdict.answer is Answer.RULES_FIRST:
         return "Make two commits. Merge the first on its own, as CI uses the base's policy:"
     return "To finish, run:"

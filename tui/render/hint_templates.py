@@ -69,6 +69,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.LOCK_PLATFORMS: "press ⟨fix⟩ to add the missing hashes",
     Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",
     Action.MOVE_FILE_OUTSIDE: "move the CLI configuration outside the working tree to use it with a base revision",
+    Action.OPEN_MODULES: "press ⟨modules⟩ to review the module and lock it",
     Action.PIN_IN_KEY_TAB: "press ⟨key tab⟩ to inspect and pin it",
     Action.PIN_KEY: "press ⟨pin⟩ to pin {fingerprint} for {address}",
     Action.PIN_MANUALLY: "edit the Terragrunt `source` by hand and set it to {source}",

@@ -54,6 +54,8 @@ class Session(Struct, frozen=True, kw_only=True):
     """Whether `rule_problems` still lacks the results of the roots under the new rules."""
     commit_problems: tuple[Problem, ...] = ()
     """Problems that affect only a commit, such as another version in Git's index."""
+    module_problems: tuple[Problem, ...] = ()
+    """The root's module calls that the module lock lacks."""
     is_only_shown: bool = False
     """Whether `review` describes an uncommitted deletion, which `check` does not look at without a base."""
     is_unaffected: bool = False
@@ -102,7 +104,7 @@ class Session(Struct, frozen=True, kw_only=True):
         return build_file_result(self.review.lock_file.path, self.review, self.load_problems)
 
     def get_exit_code(self, path: Path) -> ExitCode:
-        if any(problem.severity is Severity.ERROR for problem in self.rule_problems):
+        if any(problem.severity is Severity.ERROR for problem in (*self.rule_problems, *self.module_problems)):
             return ExitCode.FINDINGS
         results = (self.get_lock_result(path), self.unlocked_root)
         return combine_exit_codes(result.exit_code for result in results if result is not None)

@@ -73,6 +73,7 @@ def find_unstaged_work(
         untracked=format_paths(untracked),
         left_out=format_paths(others),
         has_staged=bool(index.changed),
+        has_staged_inputs=not rules.issuperset(index.changed),
         is_merging=bool(repository.find_merge_sides()),
     )
 
@@ -136,6 +137,24 @@ def list_git_commands(commit: PendingCommit, *, needs_rules_first: bool) -> list
     if any(commands):
         lines.append(_chain(*commands))
     return lines
+
+
+def list_rules_branch_commands(commit: PendingCommit) -> list[list[str]]:
+    """Like `list_git_commands`, but the last line commits the rules on a branch of their own."""
+    work, branch = commit.work, commit.rules_branch
+    if work is None or branch is None or commit.unstaged or work.is_merging:
+        return []
+    create_branch = ["git switch --no-track -c", branch.name, branch.start]
+
+    # 1. Git takes the edits along if the files are the same on both branches. A bot's branch then stays untouched.
+    has_other_work = bool(work.tracked or work.untracked or work.has_staged_inputs)
+    if not has_other_work and not branch.has_committed_rules:
+        add, commit_rules = _build_command("git add", work.unstaged_rules), _build_command("git commit", work.rules)
+        return [_chain(create_branch, add, commit_rules)]
+
+    # 2. Otherwise it would refuse to switch. Commit everything here, and copy the rules. Equal edits merge cleanly.
+    copy_rules = _build_command("git restore -SW --source=@{-1}", work.rules)
+    return [*list_git_commands(commit, needs_rules_first=True), _chain(create_branch, copy_rules, ["git commit"])]
 
 
 def format_git_add(paths: Collection[str]) -> str:

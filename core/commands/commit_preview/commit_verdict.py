@@ -38,6 +38,8 @@ class Answer(IntEnum):
     OTHER_CLIENT = auto()
     """The hook reads a lock file for another client, and so checks an entry that the review has not audited."""
     PARTLY_REVIEWED = auto()
+    MERGE_RULES_FIRST = auto()
+    """The topic branch passes only under the uncommitted rules, and its pull request is judged by the target's."""
     RULES_FIRST = auto()
     """The lock files pass only under the uncommitted rules."""
     OTHER_SOURCES = auto()
@@ -101,10 +103,15 @@ class CommitJudge:
         commit: PendingCommit,
         files: Mapping[Path, ReviewedFile],
         *,
+        module_problems: Iterable[Problem] = (),
         has_hook_sources: bool,
         hook_adds_origin: bool = False,
     ) -> CommitVerdict | None:
-        """`files` has the finished review of each of `commit.files`. Return None if there is nothing to commit."""
+        """Return None if there is nothing to commit.
+
+        `files` has the finished review of each of `commit.files` and `commit.at_target`. `module_problems` are those of
+        the roots that the commit affects.
+        """
         if not commit.has_changes and not commit.files_to_add:
             return None
         if commit.git_error:
@@ -117,6 +124,8 @@ class CommitJudge:
         self._evaluators, self._summarizer, self._has_hook_sources = {}, EntrySummarizer(), has_hook_sources
         self._hook_adds_origin = hook_adds_origin
         verdicts = [CommitVerdict(Answer.READY, Attention.PASSED), *self._judge_roots(commit, files)]
+        verdicts += _reject_all(module_problems)
+        verdicts += self._judge_at_target(commit, files)
         # Git would commit something else than what was reviewed, or more.
         for answer, subjects in (
             (Answer.PARTLY_REVIEWED, tuple(map(str, commit.unopened))),
@@ -139,6 +148,17 @@ class CommitJudge:
                     yield objection._replace(answer=Answer.UNSTAGED_ERROR)
                 else:
                     yield objection
+
+    def _judge_at_target(self, commit: PendingCommit, files: Mapping[Path, ReviewedFile]) -> Iterator[CommitVerdict]:
+        """Ask the target's rules what the hook asks those of HEAD. The review shows the other errors by itself."""
+        for path, job_input in commit.at_target.items():
+            review = files[path].review
+            if review is None or review.settings != job_input.settings:
+                continue
+            for objection in self._judge_entries(review, job_input.file.context, is_suspect=False):
+                if objection.answer is Answer.RULES_FIRST:
+                    yield objection._replace(answer=Answer.MERGE_RULES_FIRST)
+                    return
 
     def _judge_file(self, path: Path, file: ReviewedFile, hook_input: HookInput) -> list[CommitVerdict]:
         loaded, review = hook_input.file, file.review

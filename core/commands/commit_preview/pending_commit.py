@@ -12,6 +12,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.commands.commit_preview.commit_steps import find_unstaged_work
+from lockwarden.core.commands.commit_preview.target_rules import add_target
 from lockwarden.core.commands.hooks.offline_checks import (
     check_required_lock_files,
     compare_with_base,
@@ -61,6 +62,7 @@ def describe_commit(
                 edited_files = find_edited_files(_list_open_paths(state), finder.with_base(HEAD))
                 state = replace(state, edited_files=edited_files)
             commit = _CommitLoader(state, finder, repositories, settings_for).load(commit)
+            commit = add_target(commit, state, finder, settings_for)
     except GitError as error:
         if error.code == "damaged":
             raise

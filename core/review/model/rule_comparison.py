@@ -109,8 +109,6 @@ class RuleComparison(Struct, frozen=True, kw_only=True):
     missed_bans: tuple[MissedBan, ...] = ()
     is_merged: bool = False
     """Whether a merged commit has every edited file as it is now, so that the edits are not the author's."""
-    must_pass: bool = False
-    """Whether `check` also runs under the new rules, as with a base that it has chosen. Set only for the TUI."""
 
     @property
     def has_effect(self) -> bool:

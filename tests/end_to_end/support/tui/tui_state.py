@@ -13,13 +13,13 @@ from lockwarden.cli.interactive.launch import build_app
 from lockwarden.core.review.editing.bulk_decisions import accept_suggested
 from lockwarden.core.review.gate.new_packages import select_suggested
 from lockwarden.core.review.model.decisions import HashKey
-from lockwarden.tui.render.run_result import state_commit_verdict
+from lockwarden.tui.render.run_result import build_run_result, state_commit_verdict
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.advice import adopt_advice
 from lockwarden.tui.state.ports import LoadRequest
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.reloading import apply_load, create_files
-from lockwarden.tui.state.rule_review import with_rule_outcomes
+from lockwarden.tui.state.rule_review import with_rule_outcomes, with_weighed_result
 
 
 def audit_in_tui_state(setup, **request) -> transitions.Files:
@@ -37,7 +37,11 @@ def audit_in_tui_state(setup, **request) -> transitions.Files:
     files = replace(transitions.end_audit(files, Phase.FINISHED), freshness=transitions.Freshness.CURRENT)
     if loaded.check_rules is None:
         return files
-    return with_rule_outcomes(files, asyncio.run(loaded.check_rules(setup.sources, setup.platforms)))
+    files = with_rule_outcomes(files, asyncio.run(loaded.check_rules(setup.sources, setup.platforms)))
+    if loaded.weigh_change is None:
+        return files
+    weighed = loaded.weigh_change(build_run_result(files, setup), setup.sources, setup.platforms)
+    return with_weighed_result(files, asyncio.run(weighed))
 
 
 def accept_all(setup, path: Path) -> transitions.Files:

@@ -1,0 +1,55 @@
+"""Load what a topic branch's pull request will be judged by, once its uncommitted rules are committed.
+
+Until then, the rules on disk apply to the review and to a plain `check`. Both would pass what the job rejects.
+"""
+
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.commands.loading import LoadedState
+from lockwarden.core.git.model import BaseKind
+from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.values import ClientSettings
+from lockwarden.core.values.errors import ApprovalsError, PolicyError
+from lockwarden.core.workspace.changes.uncommitted import HookInput, PendingCommit, RulesBranch
+from lockwarden.core.workspace.context_finder import ContextFinder
+
+_SHORT_ID_DIGITS: Final = 7
+_START_ID_DIGITS: Final = 12
+
+
+def add_target(
+    commit: PendingCommit, state: LoadedState, finder: ContextFinder, settings_for: Callable[[LockFile], ClientSettings]
+) -> PendingCommit:
+    """Raises GitError."""
+    base = finder.automatic_base
+    is_topic_branch = base is not None and finder.has_automatic_base and base.kind is BaseKind.BRANCH
+    if base is None or not is_topic_branch or commit.work is None or not commit.work.rules:
+        return commit
+
+    # The review has compared the configurations already, and the rules do not change that result.
+    as_job = replace(finder, automatic_base=replace(base, applies_rules=True), configurations=None)
+    at_target = {}
+    for file in state.files:
+        if file.lock_file is None or file.is_deleted:
+            continue
+        if any(map(file.context.change.has_changed, file.lock_file.entries)):
+            with suppress(ApprovalsError, PolicyError):  # `check` reports rules that it cannot read.
+                loaded = replace(file, context=as_job.load_context(file.lock_file))
+                at_target[Path(file.path)] = HookInput(loaded, settings_for(file.lock_file))
+    if not at_target:
+        return commit
+
+    baseline = finder.history.find_baselines(next(iter(at_target)), finder.base)[0]
+    head = baseline.repository.resolve_commit("HEAD").id
+    start = baseline.merge_base.id
+    branch = RulesBranch(
+        name=f"rules-for-{head[:_SHORT_ID_DIGITS]}",
+        start=start[:_START_ID_DIGITS],
+        has_committed_rules=base.applies_rules,
+    )
+    return replace(commit, at_target=at_target, rules_branch=branch)
