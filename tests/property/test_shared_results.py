@@ -101,7 +101,7 @@ CONTEXT_FIELDS = {
     "parent_approvals": APPROVALS,
     "proposed_rules": Rules(approvals=APPROVALS),
     "side_rules": SideRules(before=Rules(), sides=(Rules(),), after=Rules(policy=BAN), change=Comparison()),
-    "other_side_policy": BAN,
+    "other_side_policies": (BAN,),
     "sides": (side(OLD), side(present=False, name="MERGE_HEAD")),
     "history": OTHER_VERSION,
     "precedents": {(PUBLIC, VERSION): Precedents(others=(OLD,), audits=(OLD_AUDIT,))},

@@ -11,8 +11,10 @@ from lockwarden.core.git.model import AutomaticBase, PushSides
 
 
 class BaseOrigin(Enum):
+    NOT_NEEDED = auto()
+    """The command, such as `fix` or `list`, compares nothing. The rules on disk apply."""
     NONE = auto()
-    """Nothing is under review, so the rules on disk apply."""
+    """The user has passed `--no-base`, or nothing has changed. The rules on disk apply."""
     NAMED = auto()
     """`--base`. The rules of that revision apply."""
     CHOSEN = auto()
@@ -22,7 +24,7 @@ class BaseOrigin(Enum):
 
 
 class BasePlan(Struct, frozen=True, kw_only=True):
-    origin: BaseOrigin = BaseOrigin.NONE
+    origin: BaseOrigin = BaseOrigin.NOT_NEEDED
     revision: str = ""
     """Empty if nothing is compared, as at a hook's first commit or in a job that lacks its target."""
     chosen: AutomaticBase | None = None
@@ -41,6 +43,11 @@ class BasePlan(Struct, frozen=True, kw_only=True):
     def distrusts_checkout(self) -> bool:
         """Whether the sources, settings and programs in the checkout are refused. A chosen base is less strict."""
         return bool(self.revision) and self.origin is not BaseOrigin.CHOSEN
+
+    @property
+    def may_miss_branch(self) -> bool:
+        """Whether the current branch may have commits that this plan does not compare with their target."""
+        return self.origin in {BaseOrigin.NOT_NEEDED, BaseOrigin.HOOK} or self.revision == "HEAD"
 
     def without_revision(self) -> BasePlan:
         """`chosen` stays, because the providers that it declares as in-house must remain private."""

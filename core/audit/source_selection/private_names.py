@@ -40,14 +40,14 @@ def withhold_declared_names(
 
 
 def _list_other_policies(context: ReviewContext) -> list[Policy]:
-    others = [context.other_side_policy]
+    others = list(context.other_side_policies)
     if context.proposed_rules is not None:
         others.append(context.proposed_rules.policy)
     if context.side_rules is not None:
         others += context.deciding_policies
     if context.committed is not None:
         others.append(context.committed.policy)
-    return [policy for policy in others if policy is not None and policy is not context.policy]
+    return [policy for policy in others if policy is not context.policy]
 
 
 def _iter_audited_entries(lock_file: LockFile, context: ReviewContext) -> Iterator[LockedProvider]:

@@ -110,8 +110,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """The rules after the change is merged, or None if it edits neither policy nor approvals."""
     side_rules: SideRules | None = None
     """Set in a merge or a push. `rules` then only choose the sources and the hints."""
-    other_side_policy: Policy | None = None
-    """The policy on the other side of a change, if `proposed_rules` lacks it. It only keeps in-house names private."""
+    other_side_policies: tuple[Policy, ...] = ()
+    """Those on the other side of a change that `proposed_rules` lacks. They only keep in-house names private."""
     change: Comparison = NO_COMPARISON
     root: RootFacts = RootFacts()
     hints: HintFacts = field(default_factory=HintFacts)

@@ -1,5 +1,6 @@
-"""A plain `check`, the API, the TUI, a pull request's job and the recipe with `--base` give the same verdict."""
+"""A plain `check`, the API, the TUI, a pull request's job, its hook and its bundle give the same verdict."""
 
+import shlex
 from collections.abc import Callable
 from typing import NamedTuple
 from unittest.mock import patch
@@ -22,8 +23,10 @@ from servers.in_process import run_in_process
 
 from lockwarden import api
 from lockwarden.cli.interactive.launch import build_app
+from lockwarden.core.commands.commit_preview.commit_verdict import Answer
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.tui.render.result_line import list_results, rate_result
+from lockwarden.tui.render.run_result import state_commit_verdict
 from lockwarden.tui.state.overview import OverviewBuilder
 
 JOB = {"CI": "true", "GITHUB_BASE_REF": "main"}
@@ -46,6 +49,14 @@ def pin_publisher(team):
 def run_job(team, *options, expected=None):
     project = team.project
     return project.lockwarden.run("check", *options, folder=project.directory, expected=expected, **JOB)
+
+
+def run_hook_in_job(team, expected=None):
+    """Run the hook as `pre-commit run --all-files` does."""
+    names = team.git("ls-files", "-z").split("\0")[:-1]
+    project = team.project
+    arguments = ("check", "--names-follow", "--base", "HEAD", "--", *names)
+    return project.lockwarden.run(*arguments, folder=project.directory, expected=expected, PRE_COMMIT="1", **JOB)
 
 
 def run_api(team, **arguments):
@@ -102,11 +113,21 @@ def approve_own_hash(team):
     team.project.write({APPROVALS: render_approvals(team.project)})
 
 
+def write_policy(text):
+    return lambda team: team.project.write({POLICY: text})
+
+
+def ban_locked_release(_):
+    return {POLICY: render_ban("1.0.0")}
+
+
 class Situation(NamedTuple):
     change: Callable[[Team], object]
     code: str = ""
     """The error that fails the check, if any."""
     base: Callable[[Team], dict] = lambda _: {}
+    needs_checkout: bool = False
+    """Whether the checkout's rules decide. A named base never asks them, so the recipe may differ."""
 
 
 SITUATIONS = {
@@ -119,6 +140,8 @@ SITUATIONS = {
     "swapped pin": Situation(swap_pin, "key-changed", pin_publisher),
     "deleted policy": Situation(delete_policy, "key-changed", pin_publisher),
     "hash that approves itself": Situation(approve_own_hash, "unexplained", lambda _: {POLICY: MIRROR}),
+    "repaired policy": Situation(write_policy("# No ban\n"), base=ban_locked_release, needs_checkout=True),
+    "own ban": Situation(write_policy(render_ban("1.0.0")), "version-denied", needs_checkout=True),
 }
 
 
@@ -130,13 +153,15 @@ def test_every_way_to_check_gives_the_same_verdict(project, situation):
     expected = 1 if situation.code else 0
 
     plain, from_api = team.run("check", expected=expected), run_api(team)
-    job, recipe = run_job(team, expected=expected), team.review(expected=expected)
+    results = [plain, run_job(team, expected=expected), run_hook_in_job(team, expected=expected)]
+    if not situation.needs_checkout:
+        results.append(team.review(expected=expected))
 
     assert read_header(team) == (expected, bool(expected))
     assert (from_api.exit_code, from_api.automatic_base) == (expected, MAIN)
     if situation.code:
         assert situation.code in {finding.code for finding in from_api.findings}
-        assert all(situation.code in list_codes(result.out) for result in (plain, job, recipe))
+        assert all(situation.code in list_codes(result.out) for result in results)
 
 
 class TestChoiceOfBase:
@@ -227,13 +252,39 @@ class TestChoiceOfBase:
         assert team.run("check", "--format=json").report["automatic_base"] == "HEAD"
         assert not marker.exists()
 
-    def test_bundle_says_that_it_compared_nothing(self, project):
+    @pytest.mark.parametrize(("change", "expected"), [(upgrade, 0), (swap_pin, 1)])
+    def test_bundle_and_its_check_choose_the_same_base(self, project, change, expected):
         team = start_branch(project, pin_publisher)
-        project.publish("old", "new", mirrored=["old", "new"])
-        upgrade(team)
+        change(team)
+        project.commit()
         team.run("bundle", "--output=../evidence.tar")
-        check = team.run("check", "--evidence=../evidence.tar", f"--source={MIRROR_URL}")
-        assert "`--base`" in check.out.splitlines()[-1]
+        report = run_job(team, "--evidence=../evidence.tar", "--format=json", expected=None).report
+        codes = {
+            problem["code"]
+            for file in report["lock_files"]
+            for item in file["providers"]
+            for problem in item["problems"]
+        }
+        assert report["automatic_base"] == MAIN
+        assert ("key-changed" in codes) is bool(expected)
+        assert "change-signer-unchecked" not in codes
+
+    def test_hook_in_a_job_without_its_target_says_so(self, project):
+        team = start_branch(project, pin_publisher)
+        swap_pin(team)
+        project.commit()
+        team.git("update-ref", "-d", MAIN)
+        assert "not compared" in run_hook_in_job(team, expected=0).err
+
+    def test_pull_request_with_its_pin_requests_each_document_once(self, project):
+        team = start_branch(project)
+        swap_pin(team)
+        project.commit()
+        journal = project.server.journal
+        start = len(journal.requests)
+        run_job(team, "--no-cache", expected=0)
+        requests = [(request.host, request.path) for request in journal.requests[start:]]
+        assert len(requests) == len(set(requests))
 
     def test_tui_says_that_it_has_not_checked_the_module_lock(self, project):
         team = start_branch(project, lambda _: {".lockwarden/modules.hcl": ""})
@@ -346,6 +397,75 @@ def test_first_approval_applies_on_a_topic_branch_until_it_is_committed(project)
     assert "unexplained" in list_codes(team.run("check", expected=1).out)
 
 
+class TestRulesOnATopicBranch:
+    """A bot's branch locks a release with a new key, and the reviewer pins that key in the working tree."""
+
+    def start(self, project):
+        team = start_branch(project, pin_publisher)
+        lock_stranger(team)
+        project.commit()
+        project.write({POLICY: team.render_pins("old", STRANGER)})
+        return team
+
+    def read_verdict(self, team):
+        found = []
+
+        def run_app(options):
+            files = audit_in_tui_state(build_app(options).setup)
+            found.append((OverviewBuilder().build(files).verdict.answer, state_commit_verdict(files).steps))
+            return 0
+
+        with patch.multiple("lockwarden.cli.interactive.review", is_interactive=lambda: True, run_app=run_app):
+            team.run()
+        return found[0]
+
+    @pytest.mark.parametrize("has_other_work", [False, True])
+    def test_printed_commands_lead_to_two_green_jobs(self, project, has_other_work):
+        team = self.start(project)
+        if has_other_work:
+            team.lock(".", STRANGER)
+        answer, steps = self.read_verdict(team)
+        assert answer is Answer.MERGE_RULES_FIRST
+
+        for command in " && ".join(step for step in steps if step.startswith("  git ")).split("&&"):
+            words = shlex.split(command)[1:]
+            team.git(*words[:1], *(["--message=Pin"] if words[0] == "commit" else []), *words[1:])
+        assert team.git("status", "--porcelain").strip() == ""
+        assert team.git("diff", "--name-only", MAIN).split() == [POLICY]
+        run_job(team, expected=0)
+
+        team.git("update-ref", MAIN, "HEAD")
+        team.git("checkout", "change")
+        team.git("merge", "--no-edit", MAIN)
+        run_job(team, expected=0)
+
+    def test_rules_that_the_branch_does_not_need_can_be_committed_with_it(self, project):
+        team = start_branch(project, pin_publisher)
+        upgrade(team)
+        project.commit()
+        project.write({POLICY: team.render_pins("old") + render_ban("0.9.0")})
+        assert self.read_verdict(team)[0] is Answer.READY
+
+    def test_first_pins_can_come_with_the_upgrade(self, project):
+        team = start_branch(project)
+        lock_stranger(team)
+        project.commit()
+        project.write({POLICY: team.render_pins("old", STRANGER)})
+        assert self.read_verdict(team)[0] is Answer.READY
+        project.commit()
+        run_job(team, expected=0)
+
+
+@pytest.mark.parametrize("is_committed", [False, True])
+def test_tui_fails_a_module_that_the_module_lock_lacks(project, is_committed):
+    team = start_branch(project, lambda _: {".lockwarden/modules.hcl": ""})
+    project.write({"dev/net.tf": 'module "net" {\n  source = "https://new.example.test/net.zip"\n}\n'})
+    if is_committed:
+        project.commit()
+    assert "module-not-locked" in list_codes(team.run("check", expected=1).out)
+    assert read_header(team) == (1, True)
+
+
 class TestRootsBelowTheTop:
     def test_lock_file_names_the_top_alone(self, project):
         team = start_branch(project)
@@ -453,6 +573,20 @@ class TestDeclaredNames:
             self.assert_private(team, team.run, expected=3)
         project.commit()
         assert "policy-weakened" in list_codes(self.assert_private(team, run_job, team, expected=0).out)
+
+    @pytest.mark.parametrize("is_committed", [False, True])
+    def test_no_command_sends_a_name_whose_declaration_is_being_removed(self, project, is_committed):
+        team = start_branch(project, lambda _: {POLICY: IN_HOUSE + TRUSTED_MIRROR})
+        self.lock_own_build(team, ".", "dev")
+        team.merge()
+        project.write({POLICY: MIRROR + TRUSTED_MIRROR})
+        if is_committed:
+            project.commit()
+        for command in (["fix"], ["list", "--outdated"], ["upgrade", "--all"], ["lock"], ["check", "--base=HEAD"]):
+            self.assert_private(team, team.run, *command, expected=None)
+        team.lock("dev", "old")
+        team.git("add", "--all")
+        self.assert_private(team, team.run_hook, expected=None)
 
     def test_removed_declaration_can_be_merged_but_excuses_no_ban(self, project):
         team = start_branch(project, lambda _: {POLICY: IN_HOUSE + TRUSTED_MIRROR})
