@@ -20,7 +20,7 @@ class BaseOrigin(Enum):
     CHOSEN = auto()
     """`check_defaults.py` has chosen it. Its rules apply if `AutomaticBase.applies_rules` says so."""
     HOOK = auto()
-    """The start of the commit or the push that pre-commit asks about. Its rules apply."""
+    """The start of the commit or the push that pre-commit asks about, or a job's target. Its rules apply."""
 
 
 class BasePlan(Struct, frozen=True, kw_only=True):
@@ -42,7 +42,9 @@ class BasePlan(Struct, frozen=True, kw_only=True):
     @property
     def distrusts_checkout(self) -> bool:
         """Whether the sources, settings and programs in the checkout are refused. A chosen base is less strict."""
-        return bool(self.revision) and self.origin is not BaseOrigin.CHOSEN
+        if self.origin is BaseOrigin.CHOSEN:
+            return False
+        return bool(self.revision) or self.chosen is not None
 
     @property
     def may_miss_branch(self) -> bool:

@@ -259,14 +259,10 @@ class TestChoiceOfBase:
         project.commit()
         team.run("bundle", "--output=../evidence.tar")
         report = run_job(team, "--evidence=../evidence.tar", "--format=json", expected=None).report
-        codes = {
-            problem["code"]
-            for file in report["lock_files"]
-            for item in file["providers"]
-            for problem in item["problems"]
-        }
+        providers = (provider for file in report["lock_files"] for provider in file["providers"])
+        codes = {problem["code"] for provider in providers for problem in provider["problems"]}
         assert report["automatic_base"] == MAIN
-        assert ("key-changed" in codes) is bool(expected)
+        assert ("pinned-key-missing" in codes) is bool(expected)
         assert "change-signer-unchecked" not in codes
 
     def test_hook_in_a_job_without_its_target_says_so(self, project):
