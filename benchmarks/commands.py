@@ -28,6 +28,8 @@ _GIT: Final = "git -c user.name=B -c user.email=b@b.test -c gc.auto=0"
 _CHECK: Final = "`check -r`, no change"
 _CHECK_BASE: Final = "`check -r --base`, every root upgraded"
 _AFFECTED: Final = "`check -r --affected-only`, one upgrade"
+_PINNED: Final = "`check --no-base`, every root upgraded with a pin"
+_JOB_VARIABLES: Final = "CI=true", "GITHUB_BASE_REF=main"
 _API_CHECK: Final = (
     "import sys; from lockwarden import api; sys.exit(api.check('.', api.Options(recursive=True)).exit_code)"
 )
@@ -43,10 +45,15 @@ class Command:
     verify: Callable[[], object] | None = None
     reference: str = _CHECK
     """The title of the command that this one is compared with."""
+    is_job: bool = False
+    """Whether it runs with the variables of a pull request's job."""
 
 
 class Repository:
-    """Every root locks all providers. The branches `one`, `ours` and `theirs` upgrade the first provider."""
+    """Every root locks all providers. The branches `one`, `ours` and `theirs` upgrade the first provider.
+
+    `pinned` adds that provider's pin to `theirs`.
+    """
 
     def __init__(self, runner: Runner, roots: int) -> None:
         self._runner = runner
@@ -65,6 +72,14 @@ class Repository:
         self._commit("one", self.roots[:1], self.upgraded)
         self._commit("ours", self.roots, [middle[0], *self.oldest[1:]])
         self._commit("theirs", self.roots, self.upgraded)
+
+        self._run_shell("git switch -qc pinned theirs && git update-ref refs/remotes/origin/main main")
+        first = self.oldest[0]
+        with (self.top / ".lockwarden.hcl").open("a", encoding="utf-8") as policy:
+            policy.write(
+                f'signing_key "{_read_fingerprint(runner, first)}" {{\n  providers = ["{first.address}"]\n}}\n'
+            )
+        self._run_shell(f"{_GIT} commit -qam pin")
 
     def switch(self, branch: str) -> None:
         """Discard what the previous command wrote."""
@@ -156,6 +171,8 @@ def list_commands(runner: Runner, repository: Repository) -> list[Command]:
         Command(_CHECK, ["check", "-r"]),
         Command("Plain `check` on a branch with one upgrade", ["check"], "one"),
         Command(_CHECK_BASE, ["check", "-r", "--base=main"], "theirs"),
+        Command(_PINNED, ["check", "--no-base"], "pinned"),
+        Command("The same as a pull request's job", ["check"], "pinned", reference=_PINNED, is_job=True),
         Command("The hook, one upgrade", hook, prepare=repository.stage_one_upgrade),
         Command(_AFFECTED, affected, prepare=repository.stage_one_upgrade),
         Command(
@@ -209,7 +226,8 @@ def run_command(runner: Runner, repository: Repository, command: Command) -> Usa
     repository.switch(command.branch)
     if command.prepare is not None:
         command.prepare()
-    usage = runner.run(repository.top, program, *command.arguments)
+    launcher = ("env", *_JOB_VARIABLES) if command.is_job else ()
+    usage = runner.run(repository.top, *launcher, program, *command.arguments)
     if command.verify is not None:
         command.verify()
     return usage
