@@ -19,6 +19,8 @@ class Fault(NamedTuple):
     """Whether each effect stays as a note with its code, because it tells a reviewer more than the cause does."""
     needs_same_plan: bool = False
     """For an effect that can have other causes: it belongs to the fault only if the planner gave both one hint."""
+    has_many_causes: bool = False
+    """Whether every finding with one of the codes is part of the cause, such as one for each platform."""
     separate_errors: Collection[ProblemCode] = ()
     """The effects that belong to the fault only as warnings."""
 
@@ -36,6 +38,18 @@ MISSING_HASHES: Final = Fault(_NOT_COVERED, remedies=LOCK_ACTIONS)
 MISSING_FROM_MIRROR: Final = Fault(
     [ProblemCode.INSTALL_FAILS], _UNVERIFIED, remedies=[Action.FILL_MIRROR, Action.ADD_TO_MIRROR]
 )
+RELEASE_MISMATCH: Final = Fault(
+    (
+        ProblemCode.PACKAGE_CONTRADICTS_SHASUM,
+        ProblemCode.SHASUM_CONTRADICTS_SUMS,
+        ProblemCode.REPORTED_HASHES_CONTRADICT_SUMS,
+        ProblemCode.REGISTRY_H1_DIFFERS,
+        ProblemCode.PACKAGE_SIZE_DIFFERS,
+    ),
+    [ProblemCode.INSTALL_FAILS, *_UNVERIFIED],
+    has_many_causes=True,
+)
+"""A release was uploaded again, and the registry has kept some of its old data. The gravest code comes first."""
 FAULTS: Final = (
     Fault(
         [ProblemCode.HASHES_OF_ANOTHER_VERSION],
@@ -63,6 +77,7 @@ FAULTS: Final = (
     Fault([ProblemCode.VERSION_WITHDRAWN], [ProblemCode.INSTALL_FAILS, ProblemCode.DENIED_KEY_UNCHECKED, *_UNVERIFIED]),
     Fault([ProblemCode.NOT_AT_ORIGIN], [ProblemCode.INSTALL_FAILS, *_UNVERIFIED]),
     Fault([ProblemCode.ORIGIN_REQUIRED], [ProblemCode.MIRROR_ONLY, *_UNVERIFIED]),
+    RELEASE_MISMATCH,
     Fault([ProblemCode.NO_EXECUTABLE], [ProblemCode.INSTALL_FAILS]),
     # The release was not built for the platform, or the CLI configuration hides its directory.
     Fault([ProblemCode.INSTALL_FAILS], [ProblemCode.PLATFORM_MISSING, ProblemCode.UNCHECKED], needs_same_plan=True),

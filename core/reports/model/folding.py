@@ -9,13 +9,14 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from lockwarden.core.reports.model.findings import Finding
+from lockwarden.core.reports.model.release_mismatches import describe_mismatches
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.hints.planner import POLICY_HASH_CODES, plan_missing_hashes
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.hints import merge_platforms, suggests
-from lockwarden.core.values.problem_faults import FAULTS, MISSING_HASHES, Fault
+from lockwarden.core.values.problem_faults import FAULTS, MISSING_HASHES, RELEASE_MISMATCH, Fault
 
 
 class _Summary(NamedTuple):
@@ -34,9 +35,19 @@ class Fold(NamedTuple):
         """Return the finding that stands for all members."""
         if self.fault is MISSING_HASHES and provider is not None:
             summary = _summarize_missing_hashes(self, provider, context)
+        elif self.fault is RELEASE_MISMATCH and provider is not None:
+            summary = self._summarize_mismatches(provider)
         else:
             summary = self._summarize_cause()
         return replace(self.worst, message=summary.message, hint=summary.hint, effects=summary.notes)
+
+    def _summarize_mismatches(self, provider: ProviderReview) -> _Summary:
+        causes = [member for member in self.members if member.code in self.fault.causes]
+        if len(causes) == 1 or provider.audit is None:
+            return self._summarize_cause()
+        message, notes = describe_mismatches(causes, provider.audit)
+        notes += _describe_failing_platforms(self.members)
+        return _Summary(message, causes[0].hint, (*notes, "`-v` shows the values that differ"))
 
     def _summarize_cause(self) -> _Summary:
         cause = self.members[0]
@@ -52,7 +63,7 @@ class Fold(NamedTuple):
         if self.fault.shows_effects:
             notes += [f"{member.message} [{member.code}]" for member in others if member is not cause]
         if failing:
-            notes.append(f"`init` fails on {', '.join(_list_subjects(self.members, ProblemCode.INSTALL_FAILS))}")
+            notes += _describe_failing_platforms(self.members)
         return _Summary(self.worst.message, hint, tuple(notes))
 
 
@@ -66,7 +77,7 @@ def find_folds(findings: Iterable[Finding]) -> Iterator[Fold]:
             causes = [cause for cause in causes if any(_has_same_plan(effect, cause) for effect in effects)]
         if not causes:
             continue
-        if fault.remedies:
+        if fault.remedies or fault.has_many_causes:
             causes.sort(key=lambda finding: list(fault.causes).index(finding.code))
         else:
             del causes[1:]  # Two rules or two sources can object for different reasons.
@@ -106,6 +117,11 @@ def _is_cause(finding: Finding, fault: Fault) -> bool:
 
 def _list_subjects(findings: Iterable[Finding], code: ProblemCode) -> list[str]:
     return list(dict.fromkeys(finding.topic for finding in findings if finding.code is code))
+
+
+def _describe_failing_platforms(findings: Iterable[Finding]) -> Iterator[str]:
+    if platforms := _list_subjects(findings, ProblemCode.INSTALL_FAILS):
+        yield f"`init` fails on {', '.join(platforms)}"
 
 
 def _summarize_missing_hashes(fold: Fold, provider: ProviderReview, context: ReviewContext) -> _Summary:

@@ -22,7 +22,12 @@ from lockwarden.core.reports.model.findings import (
     sort_findings,
 )
 from lockwarden.core.reports.model.folding import Fold, find_folds
-from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
+from lockwarden.core.reports.model.pending import (
+    collect_failures,
+    identify_reasons,
+    list_unreported_requests,
+    omit_platforms,
+)
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
@@ -282,7 +287,7 @@ class _EntryIdentifier:
             if row.is_blocking and row.awaits_pin and key_change is not None:
                 keys[row.hash.text] = key_change
             elif row.is_blocking:
-                alike[row.verdict, identify_reasons(row.reasons)].append(row)
+                alike[row.verdict, identify_reasons(omit_platforms(row.reasons))].append(row)
 
         for rows in alike.values():
             # Roots with other bad hashes have another problem, because each hash needs its own investigation.

@@ -132,8 +132,11 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
 
     def iter_problems(self) -> Iterator[Problem]:
         """Report mismatches between the metadata, checksums and package, and any archive anomalies."""
+        platform = str(self.response.platform)
         for code, severity, message, hint in self._find_mismatches():
-            yield Problem(code=code, severity=severity, message=message, hint=hint, source=self.source)
+            yield Problem(
+                code=code, severity=severity, message=message, hint=hint, source=self.source, subject=platform
+            )
         if self.facts is not None:
             address = self.checksums.address
             host = address.hostname.display

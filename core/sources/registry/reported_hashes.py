@@ -118,12 +118,12 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
 
     def iter_problems(self) -> Iterator[Problem]:
         """Report parse errors and unique contradictions with the checksums."""
-        contradictions = dict.fromkeys(
-            f"the registry's response lists {report.hash} in “{report.shape}”, but {report.reason}"
+        contradictions = {
+            f"the registry's response lists {report.hash} in “{report.shape}”, but {report.reason}": report.platform
             for report in self._reports
             if report.rejection not in {None, _Rejection.INCONCLUSIVE} and report.hash.scheme == ZH
-        )
-        for message in list(contradictions)[:_MAX_EXAMPLES]:
+        }
+        for message, platform in list(contradictions.items())[:_MAX_EXAMPLES]:
             yield Problem(
                 code=ProblemCode.REPORTED_HASHES_CONTRADICT_SUMS,
                 severity=Severity.ERROR,
@@ -131,6 +131,7 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
                 hint="compare the hash with the checksums on the publisher's release page. The registry's data "
                 "may be out of date or may have been tampered with",
                 source=self.source,
+                subject=str(platform or ""),
             )
         errors = [
             error

@@ -1,0 +1,71 @@
+"""A release that its publisher has uploaded again: one report for one cause, and a command that leaves it."""
+
+import json
+
+import pytest
+from builders.versioned_releases import PLATFORMS
+from end_to_end.support.registries.incidents import find_named_versions, list_problems
+from end_to_end.support.repositories.fix_project import PLANTED_ZH, Project, list_codes
+from servers.https import make_world_handler
+
+from lockwarden.demo.world import Response
+
+STALE, SWAPPED, BASE = "shasum-contradicts-sums", "change-hashes-swapped", "--base=HEAD"
+
+
+def serve_stale_metadata(project: Project, fields: tuple[str, ...] = ("shasum", "packages")) -> None:
+    """The checksums file and the packages are new, but the registry's responses describe the first upload."""
+    old = project.releases["old"]
+    packages = {
+        platform: {"hashes": [package.zh, package.h1], "package_size": len(package.archive) + 1}
+        for platform, package in old.packages.items()
+    }
+    world = project.publish("all replaced", "new")
+    for platform in PLATFORMS:
+        path = old.metadata_path(platform)
+        stale = {"shasum": old.packages[platform].zh.removeprefix("zh:"), "packages": packages}
+        metadata = json.loads(world.respond(old.host, path).body) | {field: stale[field] for field in fields}
+        world = world.with_responses(old.host, {path: Response.from_json(metadata)})
+    project.server.serve(make_world_handler(world))
+
+
+def test_stale_registry_is_reported_once_with_one_command(project: Project) -> None:
+    project.lock_file.write_text(project.render("old", platforms=PLATFORMS))
+    serve_stale_metadata(project)
+    output = project.check(expected=1).out
+    assert list_codes(output) == ["disowned", STALE]
+    assert output.splitlines()[-1].startswith("Failed: 2 errors. ")
+    assert f"platforms: {', '.join(sorted(PLATFORMS))}" in output
+    assert find_named_versions(output) == {"1.1.0"}
+
+    # No finding is lost: the short report names each code, and the others list every finding.
+    codes = {STALE, "reported-hashes-contradict-sums", "package-size-differs"}
+    assert all(code in output for code in codes)
+    assert codes <= set(list_problems(project, expected=1))
+    assert list_codes(project.check("-v", expected=1).out).count(STALE) == len(PLATFORMS)
+
+
+def test_planted_hash_does_not_join_the_stale_ones(project: Project) -> None:
+    project.lock_file.write_text(project.render("old", PLANTED_ZH, platforms=PLATFORMS))
+    serve_stale_metadata(project)
+    blocks = project.check(expected=1).out.split("\n\n")
+    (own,) = (block for block in blocks if PLANTED_ZH in block)
+    assert own.startswith("error[disowned]")
+    assert own.count("-->") == 1
+
+
+@pytest.mark.parametrize(("field", "code"), [("shasum", STALE), ("packages", "reported-hashes-contradict-sums")])
+def test_entry_with_the_new_hashes_has_one_error(project: Project, field: str, code: str) -> None:
+    project.lock_file.write_text(project.render("all replaced", platforms=PLATFORMS))
+    serve_stale_metadata(project, (field,))
+    output = project.check(expected=1).out
+    assert list_codes(output) == [code]
+    assert "deny {" not in output
+
+
+def test_comparison_shows_the_stale_registry(project: Project) -> None:
+    project.lock_file.write_text(project.render("all replaced"))
+    serve_stale_metadata(project)
+    assert f"✗ {STALE} at registry.terraform.io" in project.run("compare-registries", expected=1).out
+    (file,) = project.run("compare-registries", "--format=json", expected=1).report["lock_files"]
+    assert STALE in {problem["code"] for problem in file["comparisons"][0]["second"]["problems"]}
