@@ -7,6 +7,7 @@ matches that commit or raises an error.
 import hashlib
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import Final
 
 from lockwarden.core.git.errors import build_git_error, build_missing_object_error
@@ -115,6 +116,16 @@ def read_all_small_blobs(git: Git, ids: Sequence[str], *, operation: str) -> dic
     blobs: dict[str, bytes] = {}
     for start in range(0, len(distinct), BATCH_SIZE):
         blobs |= read_small_blobs(git, distinct[start : start + BATCH_SIZE], operation=operation)
+    return blobs
+
+
+def read_all_blobs(git: Git, ids: Sequence[str], *, operation: str) -> dict[str, bytes]:
+    """Like `read_all_small_blobs`, but also read the large ones, up to the limit for a file."""
+    blobs = read_all_small_blobs(git, ids, operation=operation)
+    for id_ in dict.fromkeys(ids):
+        if id_ not in blobs:
+            with suppress(GitError):
+                blobs[id_] = read_object(git, id_, "blob", limit=git.limits.file_bytes, operation=operation)
     return blobs
 
 

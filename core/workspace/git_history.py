@@ -241,13 +241,15 @@ class GitHistory(Struct, frozen=True, kw_only=True):
     ) -> tuple[list[LockedProvider], list[LockedProvider]] | None:
         """Return the provider's entries at the base, and on the long-lived branches. Return None without a commit."""
         from lockwarden.core.git.automatic_base import list_reviewed_branches
+        from lockwarden.core.workspace.baseline.exempt_roots import SignerQuestion
         from lockwarden.core.workspace.baseline.locked_releases import list_locked_releases
 
+        question = SignerQuestion(address=address, policy=context.policy, today=context.today)
         with suppress(GitError, ToolError):
             baseline = self.find_baselines(path, self.choose_base(path))[-1]
             at_base = (*(commit.id for _, commit in baseline.sides), baseline.tip.id)
             branches = (branch.id for branch in list_reviewed_branches(baseline.repository, baseline.merge_base.id))
-            list_releases = partial(list_locked_releases, address, baseline, policy=context.policy, today=context.today)
+            list_releases = partial(list_locked_releases, question, baseline, second_reader=self.second_reader)
             return list(chain(*list_releases(at_base).values())), list(chain(*list_releases(branches).values()))
         return None
 
@@ -257,14 +259,14 @@ class GitHistory(Struct, frozen=True, kw_only=True):
         """Return the entries in a revision's history that lock any of the hashes. Return none if Git cannot say."""
         with suppress(GitError, ToolError):
             baseline = self.find_baselines(path, revision)[-1]
-            return list(self.caches.histories.load(baseline, self.second_reader).find_entries(address, hashes))
+            return list(self.caches.histories.load(baseline).find_entries(address, hashes))
         return []
 
     def find_last_entry(self, path: Path, address: ProviderAddress, version: Version) -> LockedProvider | None:
         """Return the release's newest entry in the base's history, from any lock file of the repository."""
         with suppress(GitError):
             baseline = self.find_baselines(path, self.base)[-1]
-            return self.caches.histories.load(baseline, self.second_reader).find_last_entry(address, version)
+            return self.caches.histories.load(baseline).find_last_entry(address, version)
         return None
 
     def find_left_behind(self, directory: Path) -> BaseSide | None:

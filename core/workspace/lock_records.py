@@ -1,22 +1,19 @@
-"""Read what all lock files of a repository record for one release.
-
-A repository can have a thousand lock files, but few different entries. Only one file is parsed for each entry.
-"""
+"""Read what all lock files of a repository record for one release."""
 
 import os
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cached_property
-from itertools import filterfalse
 from pathlib import Path
 
 from lockwarden.core.git.listing import ListedFile, list_commit_files, list_tracked_files
 from lockwarden.core.git.model import ObjectKind
-from lockwarden.core.git.objects import compute_object_id, read_all_small_blobs
+from lockwarden.core.git.objects import compute_object_id, read_all_blobs
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.lockfile.read import MAX_BYTES, parse_lock_file
+from lockwarden.core.lockfile.other_files import read_entries
+from lockwarden.core.lockfile.read import MAX_BYTES
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.replacements.model import LockRecord, select_package_hashes
 from lockwarden.core.review.replacements.served import select_zh
@@ -30,6 +27,8 @@ from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
 
 _Contents = Mapping[str, bytes]
 """Lock files by their absolute path."""
+_DistinctEntries = dict[ProviderAddress, dict[Hashable, tuple[LockedProvider, list[str]]]]
+"""Each provider's different entries, with the files that have them."""
 
 
 class LockRecords:
@@ -51,10 +50,9 @@ class LockRecords:
         recorded: set[str] = set()
         revisions_by_hash: defaultdict[Hash, set[str]] = defaultdict(set)
         # A committed file counts only if the working tree's has no hashes for the release. Deleting hides nothing.
-        for revision, contents in self._contents.items():
-            for entry, names in self._find_entries(contents, address, mention=str(version)):
-                hashes = select_package_hashes(entry)
-                if entry.version != version or not hashes:
+        for revision, entries in self._entries.items():
+            for entry, names in entries.get(address, {}).values():
+                if entry.version != version or not (hashes := select_package_hashes(entry)):
                     continue
                 for hash_ in select_zh(hashes):
                     revisions_by_hash[hash_].add(revision)
@@ -77,31 +75,11 @@ class LockRecords:
 
     def list_entries(self, address: ProviderAddress) -> list[LockedProvider]:
         """Return the provider's different entries, whatever their version."""
-        return [entry for contents in self._contents.values() for entry, _ in self._find_entries(contents, address)]
+        return [entry for entries in self._entries.values() for entry, _ in entries.get(address, {}).values()]
 
-    def _find_entries(
-        self, contents: _Contents, address: ProviderAddress, mention: str = ""
-    ) -> Iterator[tuple[LockedProvider, list[str]]]:
-        """Yield each different entry whose text contains `mention`, with the files that have it."""
-        label = f'"{address}"'.encode()
-        paths_by_block = defaultdict(list)
-        for path, data in contents.items():
-            if (start := data.find(label)) >= 0:
-                paths_by_block[data[start : data.find(b"\n}", data.rfind(label))]].append(path)
-        for block, paths in paths_by_block.items():
-            if mention.encode() in block:
-                # A merge can leave the same conflict in every file, and an unreadable file is slow to parse.
-                distinct = {contents[path]: path for path in paths}
-                entries = (self._parse(path, data, address) for data, path in distinct.items())
-                if entry := next(filter(None, entries), None):
-                    yield entry, paths
-
-    def _parse(self, path: str, data: bytes, address: ProviderAddress) -> LockedProvider | None:
-        # `check` reports an unreadable lock file. It must not stop a write to another one.
-        try:
-            return parse_lock_file(data, path=path, second_reader=self._second_reader).provider(address)
-        except LockFileError:
-            return None
+    @cached_property
+    def _entries(self) -> dict[str, _DistinctEntries]:
+        return {revision: _group_entries(contents) for revision, contents in self._contents.items()}
 
     @cached_property
     def _contents(self) -> dict[str, _Contents]:
@@ -125,7 +103,7 @@ class LockRecords:
 
     def _replace_unreadable(self, repository: Repository, at_head: _Contents) -> _Contents:
         """After a bad merge is committed, the version from before the merge still shows which packages were locked."""
-        unreadable = set(filterfalse(self._is_readable, set(at_head.values())))
+        unreadable = {data for data in set(at_head.values()) if read_entries(data) is None}
         if not unreadable:
             return at_head
         head = Baseline.at_commit(repository, repository.resolve_commit(HEAD))
@@ -135,12 +113,17 @@ class LockRecords:
                 contents[path] = earlier.data
         return contents
 
-    def _is_readable(self, data: bytes) -> bool:
-        try:
-            parse_lock_file(data, path=HEAD, second_reader=self._second_reader)
-        except LockFileError:
-            return False
-        return True
+
+def _group_entries(contents: _Contents) -> _DistinctEntries:
+    # A merge can leave the same conflict in every file, and an invalid file is slow to parse.
+    entries_by_data = {data: read_entries(data) for data in set(contents.values())}
+    grouped: _DistinctEntries = {}
+    for path, data in contents.items():
+        # `check` reports an invalid lock file. It must not stop a write to another one.
+        for address, entry in (entries_by_data[data] or {}).items():
+            _, paths = grouped.setdefault(address, {}).setdefault((entry.version, entry.hash_set), (entry, []))
+            paths.append(path)
+    return grouped
 
 
 def _locate(files: Iterable[ListedFile], repository: Repository) -> Iterator[tuple[str, ListedFile]]:
@@ -181,7 +164,7 @@ def read_commit_lock_files(repository: Repository, commit: str, on_disk: _Conten
         is_unchanged = path in on_disk and compute_object_id("blob", on_disk[path], like=file.id) == file.id
         if file.kind is ObjectKind.FILE and not is_unchanged:
             ids[path] = file.id
-    blobs = read_all_small_blobs(repository.git, list(ids.values()), operation="read the other lock files")
+    blobs = read_all_blobs(repository.git, list(ids.values()), operation="read the other lock files")
     return {path: blobs[id_] for path, id_ in ids.items() if id_ in blobs}
 
 
