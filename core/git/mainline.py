@@ -33,7 +33,7 @@ MAX_FILES: Final = 1000
 MAX_BYTES: Final = 32 * 1024 * 1024
 """Limit on the total size of the blobs read."""
 _CHANGE: Final = re.compile(rb":([0-7]{6}) ([0-7]{6}) ([0-9a-f]+) ([0-9a-f]+) [A-Z]")
-_RAW_LOG_OPTIONS: Final = (
+RAW_LOG_OPTIONS: Final = (
     "--no-follow",
     "--no-relative",
     "--no-renames",
@@ -100,7 +100,7 @@ def iter_earlier_files(git: Git, start: str, name: str) -> Iterator[bytes]:
     operation = f"list the commits that changed any {name} file"
     oldest = resolve_commit_id(git, f"{start}~{MAX_COMMITS}", operation=operation)
     commits = ("--no-merges", f"--max-count={MAX_CHANGES}", start, *([f"^{oldest}"] if oldest else []))
-    format_options = ("--raw", "-z", "--root", "--format=", *_RAW_LOG_OPTIONS)
+    format_options = ("--raw", "-z", "--root", "--format=", *RAW_LOG_OPTIONS)
     arguments = ("--no-literal-pathspecs", "log", *format_options, *commits, "--", f":(glob)**/{name}")
     log = git.run(*arguments, operation=operation)
     blob_ids = _parse_blob_ids(log.stdout)

@@ -7,11 +7,11 @@ from pathlib import Path
 from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.module_audit.earlier_calls import EarlierCalls
 from lockwarden.core.module_audit.lock_store import LoadedModuleLock, compare_with_module_lock, load_module_lock
 from lockwarden.core.module_audit.other_roots import find_calls_of_changed_entries
 from lockwarden.core.module_audit.roots import PathArguments, find_root_modules
 from lockwarden.core.modules.model.listing import ModuleListing
-from lockwarden.core.modules.model.module_lock import ModuleLock
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -26,6 +26,8 @@ class LoadedModules(Struct, frozen=True, kw_only=True):
     listing_locks: tuple[LoadedModuleLock, ...]
     """The lock that applies to each listing."""
     locks: tuple[LoadedModuleLock, ...]
+    earlier_calls: EarlierCalls | None = None
+    """Set if the entries that the base has retired may still apply."""
     requires_lock: bool = False
     """Whether a call fails even if the repository has no module lock."""
 
@@ -34,7 +36,7 @@ class LoadedModules(Struct, frozen=True, kw_only=True):
         listings = []
         for listing, loaded in zip(self.listings, self.listing_locks, strict=True):
             if self.requires_lock or loaded.is_in_use:
-                listings.append(compare_with_module_lock(listing, loaded.lock or ModuleLock(), loaded.changes))
+                listings.append(compare_with_module_lock(listing, loaded, self.earlier_calls))
             else:
                 listings.append(listing)
         return tuple(listings)
@@ -101,7 +103,11 @@ def load_modules(
     for loaded_lock in named_locks:
         locks.setdefault(loaded_lock.path, loaded_lock)
     return LoadedModules(
-        listings=listings, listing_locks=tuple(listing_locks), locks=tuple(locks.values()), requires_lock=True
+        listings=listings,
+        listing_locks=tuple(listing_locks),
+        locks=tuple(locks.values()),
+        earlier_calls=EarlierCalls(finder),
+        requires_lock=True,
     )
 
 

@@ -4,7 +4,7 @@ An ignored problem is only marked, never removed. The exit code and the limits o
 problems as without the block.
 """
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from datetime import date
 from pathlib import Path
 from typing import Final
@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem, Suppression
 from lockwarden.core.policy.model import IgnoreRule, Policy
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.provider_patterns import ProviderPattern
 
 
 class Ignores(Struct, frozen=True, cache_hash=True):
@@ -39,8 +40,17 @@ class Ignores(Struct, frozen=True, cache_hash=True):
         # An error decides the exit code, which the report must explain.
         if severity is Severity.ERROR or not code.can_be_ignored:
             return None
+        return self._find_in_every_policy(lambda rule: rule.covers(code, providers))
 
-        matches = [[rule for rule in rules if rule.covers(code, providers)] for rules in self.by_policy]
+    def find_allowed_removal(self, address: ProviderAddress) -> Suppression | None:
+        """Return the block that acts as `--allow-removal`. Like that option, it must name the provider exactly."""
+        exact = ProviderPattern.for_address(address)
+        return self._find_in_every_policy(
+            lambda rule: ProblemCode.REQUIREMENT_OPEN in rule.codes and exact in rule.providers
+        )
+
+    def _find_in_every_policy(self, is_match: Callable[[IgnoreRule], bool]) -> Suppression | None:
+        matches = [list(filter(is_match, rules)) for rules in self.by_policy]
         if not matches or not all(matches):
             return None
         first = matches[0][0]

@@ -1,18 +1,28 @@
 """Read the working tree's roots as they were in a commit."""
 
 import os
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.sharing import compute_once_per_run
 from lockwarden.core.tfconfig.module_tree.module_files import ModuleCache
+from lockwarden.core.tfconfig.parsing.syntax import UnreadableProblem
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.terragrunt_model.placements import Placement
 from lockwarden.core.values import Client
-from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT, read_committed_requirements
+from lockwarden.core.workspace.baseline.committed_configuration import (
+    COMMIT_ROOT,
+    CommittedFiles,
+    read_committed_requirements,
+)
 from lockwarden.core.workspace.layout.roots import RepositoryModel
+
+if TYPE_CHECKING:
+    from lockwarden.core.modules.model.listing import ListedCall
 
 
 class CommittedRoots:
@@ -46,6 +56,48 @@ class CommittedRoots:
             copies.append(compute_once_per_run(git.directory, copy_key, partial(read_copy, committed, variables)))
         self._roots[key] = self._model.merge_copies(root, copies)
         return self._roots[key]
+
+
+class _CommittedModuleFiles(CommittedFiles):
+    """Implements `ModuleFiles`."""
+
+    def resolve(self, path: Path) -> Path:
+        """Only directories are asked for."""
+        path = Path(os.path.normpath(path))
+        with suppress(UnreadableProblem):
+            if (listing := self.list_directory(path)) is not None:
+                return listing.path
+        return path
+
+    def exists(self, path: Path) -> bool:
+        with suppress(UnreadableProblem):
+            listing = self.list_directory(path.parent)
+            return listing is not None and path.name in listing.names
+        return False
+
+
+def list_committed_calls(
+    root: Path, placements: Iterable[Placement | None], repository: Repository, commit: str, environ: Mapping[str, str]
+) -> Iterator[ListedCall]:
+    """Yield the calls that either client finds in a root and its local modules. Blocks, and never raises."""
+    from lockwarden.core.modules.model.reading import LIMITS, list_calls
+
+    directory = COMMIT_ROOT / os.fsdecode(_to_git_path(root, repository))
+    for placement in placements:
+        for client in Client:
+            files = _CommittedModuleFiles(repository.git, commit, LIMITS)
+            listing = list_calls(
+                files.resolve(directory),
+                files,
+                display_path=".",
+                client=client,
+                environ=environ,
+                placement=_place_in_commit(placement, repository),
+                skips_copy=lambda _: True,
+            )
+            yield from listing.calls
+            if not listing.other_files:
+                break
 
 
 def find_on_disk(path: Path, repository: Repository) -> Path:

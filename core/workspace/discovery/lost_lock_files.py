@@ -39,7 +39,14 @@ def check_lost_lock_file(missing: LockFile, sides: Sequence[BaseSide], finder: C
         return ()
 
     repository = baseline.repository
-    problems = check_removed_entries(repository, missing, [old], allowed=finder.allowed_removals, model=finder.model)
+    problems = check_removed_entries(
+        repository,
+        missing,
+        [old],
+        allowed=finder.allowed_removals,
+        load_ignores=lambda: finder.load_base_ignores(missing),
+        model=finder.model,
+    )
     for side in sides:
         is_other_side = side.role is not SideRole.BASE
         if is_other_side and side.lock_file is None and had_configuration(path.parent, repository, side.commit):

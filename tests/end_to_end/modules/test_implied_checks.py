@@ -189,6 +189,29 @@ class TestBranchThatIsBehind:
         assert summarize_text(behind.run("check", "--base=main")) == (0, set())
         assert summarize_text(behind.run("check", "--base=main", "--modules")) == (1, {"module-not-locked"})
 
+    @pytest.mark.parametrize("root", ["new", "prod"])
+    def test_old_entry_covers_no_new_call(self, behind, root):
+        behind.root(root, registry_call("vpc"))
+        result = behind.run("check", "--base=main")
+        assert summarize_text(result) == (1, {"module-not-locked"})
+        assert f"{root}/main.tf" in result.out
+        assert "dev/main.tf" not in result.out
+
+    def test_old_entry_covers_a_moved_root(self, behind):
+        behind.git("mv", "dev", "stage")
+        assert summarize_text(behind.run("check", "--base=main")) == (0, set())
+
+    def test_old_entry_of_a_nested_module_covers_only_the_old_parent(self, team):
+        team.start(registry_call("eks"))
+        team.git("checkout", "main")
+        team.root("dev", "")
+        team.drop("vpc")
+        team.commit()
+        team.git("checkout", "change")
+        assert summarize_text(team.run("check", "--base=main")) == (0, set())
+        team.root("new", registry_call("eks"))
+        assert summarize_text(team.run("check", "--base=main")) == (1, {"module-not-locked"})
+
     def test_old_entry_still_detects_a_moved_release(self, behind):
         behind.publish("vpc", "1.0.0", "# moved")
         assert behind.run("check", "--base=main").code == 1

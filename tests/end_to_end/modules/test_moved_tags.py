@@ -31,6 +31,28 @@ def test_range_that_selects_a_named_release_is_a_relock(module_team, constraint,
     assert summarize(module_team.run_hook()) == expected
 
 
+@pytest.mark.parametrize(
+    ("constraint", "moved", "down", "expected"),
+    [
+        pytest.param("~> 1.1.0", "1.1.0", "", (1, {"module-relocked"}), id="moved"),
+        pytest.param("1.1.0", "1.1.0", "", (1, {"module-relocked"}), id="moved, and now named"),
+        pytest.param("1.2.0", "", "", (0, set()), id="newer release"),
+        pytest.param("~> 1.0.0", "", "", (0, set()), id="older release"),
+        pytest.param("~> 1.1.0", "1.1.0", "/1.2.0/", (3, {"module-lock-unchecked"}), id="outage"),
+    ],
+)
+def test_new_version_is_compared_with_the_entry_of_a_range(module_team, constraint, moved, down, expected):
+    module_team.publish("vpc", "1.1.0")
+    module_team.start(registry_call("vpc", "~> 1.0"))
+    module_team.publish("vpc", "1.2.0")
+    if moved:
+        module_team.publish("vpc", moved, "# moved")
+    module_team.root("dev", registry_call("vpc", constraint))
+    module_team.relock("vpc")
+    module_team.down = down
+    assert summarize(module_team.run_ci()) == expected
+
+
 def install_with_terraform(team, *options):
     """Return the text of the module `vpc`, as Terraform installs it in `dev`."""
     environment = {**team.lockwarden.environment, "PATH": os.environ["PATH"], "CHECKPOINT_DISABLE": "1"}

@@ -11,6 +11,7 @@ from lockwarden.core.modules.model.lock_changes import (
     diff_module_locks,
     find_merged_entries,
     find_named_release,
+    list_overlapping_entries,
 )
 from lockwarden.core.modules.model.module_lock import LockedModule, ModuleLock
 
@@ -129,3 +130,26 @@ def test_merge_brings_new_revisions_and_removals(current, ours, expected):
 def test_only_an_exact_version_of_the_same_module_names_a_release(source, version, release, is_found) -> None:
     entry = replace(ONE, source=source, version=version)
     assert find_named_release(lock(ONE, entry), "acme/vpc/aws", release) == (entry if is_found else None)
+
+
+@table(
+    ("locked", "expected"),
+    [
+        ({"~> 1.0": "old", "": "old", ">= 1.1": "other"}, ["~> 1.0", "", ">= 1.1"]),
+        ({"~> 1.0": "current", "~> 1.1": ""}, []),
+        ({"~> 1.0.0": "old", "~> 2.0": "old", "1.0.0": "old"}, []),
+        ({"~> 1.0": "old", "= 1.0.0": "old"}, []),
+        ({"~> 1.0": "old", "0.9.0": "old", "1.0.0": "other"}, ["~> 1.0"]),
+        ({"~> 1.0": "old", "1.1.0": "current"}, []),
+        ({"~> 1.0": "old", "1.1.0": ""}, ["~> 1.0"]),
+    ],
+)
+def test_entries_that_may_lock_a_release_at_another_revision(locked, expected) -> None:
+    entries = [replace(ONE, source="acme/vpc/aws", version=key, revision=value) for key, value in locked.items()]
+    others = [replace(ONE, source=source, version="") for source in ("acme/db/aws", "git::https://example.test/vpc")]
+    overlapping = list_overlapping_entries(lock(*entries, *others), "Acme/vpc/aws//subnet", "1.1.0", "current")
+    assert [entry.version for entry in overlapping] == expected
+
+
+def test_source_without_releases_overlaps_with_nothing() -> None:
+    assert list_overlapping_entries(lock(ONE), ONE.source, "", "current") == []

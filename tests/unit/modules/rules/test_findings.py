@@ -339,3 +339,26 @@ def test_relock_needs_a_maintainer_only_if_no_release_can_explain_it(resolution,
     call = replace(PLAIN, classification=in_range, lock_change=change, resolution=resolution)
     hints = {item.code: item.hint for item in collect_module_findings(call)}
     assert (hints["module-relocked"] == suggest_reviewing_relock(change)) == needs_maintainer
+
+
+def test_added_entry_is_unchecked_until_it_is_compared_with_the_bases_ranges() -> None:
+    change = make_change(LockChangeKind.ADDED, None, LOCKED)
+    call = replace(PLAIN, lock_change=change, resolution=SAME, is_upgrade_unknown=True)
+    assert [finding.code for finding in collect_module_findings(call)] == ["module-lock-unchecked"]
+    assert [finding.code for finding in collect_module_findings(replace(call, resolution=MOVED))] == [
+        "module-lock-false"
+    ]
+
+
+def test_relock_under_another_range_names_the_bases_range() -> None:
+    change = make_change(LockChangeKind.RELOCKED, replace(LOCKED, version="~> 1.0"), OTHER)
+    (finding,) = collect_module_findings(replace(PLAIN, lock_change=change, resolution=MOVED))
+    assert finding.code == "module-relocked"
+    assert "~> 1.0" in finding.message
+
+
+def test_call_of_a_retired_entry_is_not_locked() -> None:
+    call = replace(PLAIN, lock_comparison=LockComparison(entry=None), is_retired=True)
+    assert [(finding.code, finding.severity) for finding in collect_module_findings(call)] == [
+        ("module-not-locked", "error")
+    ]

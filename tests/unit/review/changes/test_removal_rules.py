@@ -7,9 +7,13 @@ from builders.reviews import entry, entry_text, lock_file
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.evidence.source_answers import Problem, Suppression
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.changes.removal_rules import check_removed_entries, check_unreadable_removal
+from lockwarden.core.review.changes.removal_rules import (
+    check_removed_entries,
+    check_unreadable_removal,
+    find_formerly_declared,
+)
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.tfconfig.inputs.downloads import CallFailure, RemoteCall, UnreadCause
@@ -171,29 +175,39 @@ CALL = UnreadCall(call=RemoteCall(source="acme/vpc/aws", client=Client.TERRAFORM
 FAILED_CALL = replace(CALL, failure=CallFailure(cause=UnreadCause.DOWNLOAD_FAILED, reason="HTTP 401"))
 PARTLY_READ = ConfigurationRequirements(has_configuration=True, gaps=("a module",), unread_calls=(FAILED_CALL,))
 DECLARED = replace(require(ADDRESS), unread_calls=(CALL,))
+UNDECLARED = replace(DECLARED, requirements=frozenset())
+OTHER_CALL = replace(UNDECLARED, unread_calls=(replace(CALL, origin="another version"),))
+BLOCK = {"find_ignore": {ADDRESS: Suppression(reason="Applied", rule=".lockwarden.hcl:1")}.get}
 
 
 @table(
-    ("required", "arguments", "code"),
+    ("required", "history", "arguments", "code"),
     [
-        (PARTLY_READ, {"at_base": DECLARED}, ProblemCode.REMOVAL_UNCONFIRMED),
-        (replace(PARTLY_READ, unread_calls=(CALL,)), {"at_base": DECLARED}, ProblemCode.REMOVAL_UNCONFIRMED),
-        (PARTLY_READ, {}, ProblemCode.REQUIREMENT_OPEN),
-        (PARTLY_READ, {"at_base": replace(DECLARED, requirements=frozenset())}, ProblemCode.REQUIREMENT_OPEN),
-        (PARTLY_READ, {"at_base": require(ADDRESS)}, ProblemCode.REQUIREMENT_OPEN),
-        (PARTLY_READ, {"at_base": DECLARED, "by_other_client": require(ADDRESS)}, ProblemCode.REQUIREMENT_OPEN),
-        (replace(PARTLY_READ, unread_calls=()), {"at_base": DECLARED}, ProblemCode.REQUIREMENT_OPEN),
+        (PARTLY_READ, [DECLARED], {}, ProblemCode.REMOVAL_UNCONFIRMED),
+        (replace(PARTLY_READ, unread_calls=(CALL,)), [DECLARED], {}, ProblemCode.REMOVAL_UNCONFIRMED),
+        (PARTLY_READ, [UNDECLARED, UNDECLARED, DECLARED, OTHER_CALL], {}, ProblemCode.REMOVAL_UNCONFIRMED),
+        (PARTLY_READ, [], {}, ProblemCode.REQUIREMENT_OPEN),
+        (PARTLY_READ, [], {"is_history_cut": True}, ProblemCode.REQUIREMENT_OPEN),
+        (PARTLY_READ, [UNDECLARED], {}, ProblemCode.REQUIREMENT_OPEN),
+        (PARTLY_READ, [require(ADDRESS)], {}, ProblemCode.REQUIREMENT_OPEN),
+        (PARTLY_READ, [UNDECLARED, OTHER_CALL, DECLARED], {}, ProblemCode.REQUIREMENT_OPEN),
+        (PARTLY_READ, [DECLARED], {"by_other_client": require(ADDRESS)}, ProblemCode.REQUIREMENT_OPEN),
+        (replace(PARTLY_READ, unread_calls=()), [DECLARED], {}, ProblemCode.REQUIREMENT_OPEN),
         (
             replace(PARTLY_READ, unread_parts=(UnreadPart(reason="a computed path"),)),
-            {"at_base": DECLARED},
+            [DECLARED],
+            {},
             ProblemCode.REQUIREMENT_OPEN,
         ),
-        (replace(PARTLY_READ, requirements=DECLARED.requirements), {"at_base": DECLARED}, ProblemCode.ENTRY_REMOVED),
+        (replace(PARTLY_READ, requirements=DECLARED.requirements), [DECLARED], {}, ProblemCode.ENTRY_REMOVED),
+        (replace(PARTLY_READ, unread_calls=()), [], BLOCK, ProblemCode.REMOVAL_ALLOWED),
+        (replace(PARTLY_READ, requirements=DECLARED.requirements), [], BLOCK, ProblemCode.ENTRY_REMOVED),
     ],
 )
-def test_removal_only_warns_if_its_declaration_went_and_the_calls_are_unchanged(required, arguments, code):
+def test_removal_only_warns_if_its_declaration_went_and_the_calls_are_unchanged(required, history, arguments, code):
+    declared = find_formerly_declared([ADDRESS], required, history)
     problems = check_removed_entries(
-        [entry(zh("a"))], EMPTY, required, base="main", had_configuration=True, **arguments
+        [entry(zh("a"))], EMPTY, required, base="main", had_configuration=True, formerly_declared=declared, **arguments
     )
     (problem,) = problems
     assert problem.code is code

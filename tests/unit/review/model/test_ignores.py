@@ -185,3 +185,22 @@ def test_problem_of_a_root_is_matched_by_the_provider_that_it_is_about() -> None
     result = review([h1("linux_amd64")], standards=make_context(f'providers = ["{ADDRESS}"]', problems=problems))
     assert [bool(problem.ignored_by) for problem in result.problems] == [False, True, True]
     assert str(result.problems[1].ignored_by) == "ignored by policy line 1: on purpose"
+
+
+@table(
+    "settings, code, expected",
+    [
+        (['providers = ["hashicorp/aws"]'], "requirement-open", True),
+        ([f'providers = ["acme/*", "{AWS}"]', 'paths = ["envs/**"]', 'until = "2027-06-30"'], "requirement-open", True),
+        (['providers = ["hashicorp/aws"]'], "h1-missing", False),
+        ([], "requirement-open", False),
+        (['providers = ["hashicorp/*"]'], "requirement-open", False),
+        (['providers = ["acme/widget"]'], "requirement-open", False),
+        (['providers = ["hashicorp/aws"]', 'paths = ["sandbox/**"]'], "requirement-open", False),
+        (['providers = ["hashicorp/aws"]', 'until = "2027-06-29"'], "requirement-open", False),
+    ],
+)
+def test_block_allows_the_removal_of_exactly_the_named_provider(settings, code, expected) -> None:
+    ignores = select_ignores(parse(*settings, code=code), TOP / "envs/dev/.terraform.lock.hcl", TODAY)
+    assert (ignores.find_allowed_removal(AWS) is not None) is expected
+    assert ignores.find(ProblemCode.REQUIREMENT_OPEN, Severity.WARNING, [AWS]) is None

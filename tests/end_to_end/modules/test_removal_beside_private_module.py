@@ -1,0 +1,78 @@
+"""A provider's entry is pruned after `apply`, in a root that also calls a module that the check cannot read."""
+
+import re
+
+import pytest
+from end_to_end.support.modules.module_checks import HEADER
+from end_to_end.support.modules.module_team import registry_call
+from end_to_end.support.repositories.fix_project import require_widget
+
+ENTRY = 'provider "registry.terraform.io/acme/widget" {\n  version = "1.0.0"\n}\n'
+LOCK_FILE, POLICY = "dev/.terraform.lock.hcl", ".lockwarden.hcl"
+CALL = registry_call("vpc")
+WARNS, INCOMPLETE, ALLOWED = (0, "removal-unconfirmed"), (3, "requirement-open"), (0, "removal-allowed")
+
+
+@pytest.fixture
+def team(module_team):
+    module_team.write({"dev/main.tf": CALL, LOCK_FILE: HEADER + ENTRY})
+    module_team.down, module_team.down_status = "/m/acme", 401
+    return module_team
+
+
+def commit(team, *changes):
+    for files in changes:
+        team.write(files)
+        team.commit()
+
+
+def prune(team):
+    team.git("checkout", "-b", "prune")
+    commit(team, {LOCK_FILE: HEADER})
+
+
+def check(team, *options):
+    result = team.run("check", "-v", *options)
+    (code,) = (code for _, code in (WARNS, INCOMPLETE, ALLOWED) if f"[{code}]" in result.out)
+    return result.code, code
+
+
+@pytest.mark.parametrize(("later_call", "expected"), [(CALL, WARNS), (registry_call("vpc", "2.0.0"), INCOMPLETE)])
+def test_declaration_that_an_earlier_merge_removed(team, later_call, expected):
+    caller = 'module "local" {\n  source = "../local"\n}\n'
+    commit(team, {"dev/local.tf": caller, "local/main.tf": require_widget()})
+    team.git("checkout", "-b", "undeclare")
+    commit(team, {"local/main.tf": "# Nothing\n"})
+    team.git("checkout", "main")
+    team.git("merge", "--no-ff", "--no-edit", "undeclare")
+    commit(team, {"dev/main.tf": "# An edit\n" + later_call}, {"prod/main.tf": "# Another root\n"})
+    prune(team)
+    assert check(team) == expected
+
+
+def test_declaration_on_a_side_branch_or_in_the_change_does_not_count(team):
+    there_and_back = {"dev/versions.tf": require_widget()}, {"dev/versions.tf": "# Nothing\n"}
+    team.commit()
+    team.git("checkout", "-b", "side")
+    commit(team, *there_and_back)
+    team.git("checkout", "main")
+    team.git("merge", "--no-ff", "--no-edit", "side")
+    prune(team)
+    commit(team, *there_and_back)
+    assert check(team) == INCOMPLETE
+
+
+def test_ignore_block_from_the_hint_applies_once_it_is_merged(team):
+    team.commit()
+    prune(team)
+    settings = re.findall(r"`((?:codes|providers) = [^`]*)`", team.run("check").out)
+    policy = {POLICY: "\n".join(("ignore {", *settings, 'reason = "Applied"', "}\n"))}
+    team.write(policy)
+    assert check(team) == INCOMPLETE
+
+    team.git("checkout", "main")
+    team.commit()
+    team.git("rebase", "main", "prune")
+    assert check(team) == ALLOWED
+    team.git("rm", LOCK_FILE)
+    assert check(team, "--base=main") == ALLOWED
