@@ -15,6 +15,10 @@ def add_advice(results: Iterable[FileResult], finder: ContextFinder) -> tuple[Fi
     """A file without findings costs no Git command."""
     files = tuple(_add_committed_entries(file, finder) for file in results)
     reviews = [file.review for file in files if file.review is not None]
+    if any(provider.has_failed for review in reviews for provider in review.providers):
+        from lockwarden.core.commands.hash_commits import add_hash_commits
+
+        files = add_hash_commits(files, finder)
     if any(review.needs_new_rule for review in reviews):
         from lockwarden.core.commands.target_advice import TargetAdvisor
 

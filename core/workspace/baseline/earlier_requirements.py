@@ -6,7 +6,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.git.changed_paths import list_mainline_changes
+from lockwarden.core.git.changed_paths import FileChange, list_mainline_changes
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.sharing import compute_once_per_run
@@ -41,7 +41,7 @@ def iter_earlier_requirements(
     edits = compute_once_per_run(git.directory, (_list_edits, start), partial(_list_edits, git, start))
     directories, state_count = _list_input_directories(required), 1
     for parent, edited in edits:
-        if not parent or state_count == _MAX_STATES:
+        if state_count == _MAX_STATES:
             return
         if not directories.isdisjoint(edited):
             required = read(parent)
@@ -51,12 +51,12 @@ def iter_earlier_requirements(
 
 def _list_edits(git: Git, start: str) -> list[tuple[str, frozenset[str]]]:
     """Return each commit's first parent, and the directories in which it edited a configuration."""
-    changes = list_mainline_changes(git, start, _CONFIGURATION_FILES, limit=_MAX_COMMITS)
-    return [(change.parent, _select_directories(change.paths)) for change in changes]
+    commits = list_mainline_changes(git, start, _CONFIGURATION_FILES, limit=_MAX_COMMITS)
+    return [(commit.parents[0], _select_directories(commit.changes)) for commit in commits if commit.parents]
 
 
-def _select_directories(paths: Iterable[str]) -> frozenset[str]:
-    configurations = (path for path in paths if posixpath.basename(path) != LOCK_FILE_NAME)
+def _select_directories(changes: Iterable[FileChange]) -> frozenset[str]:
+    configurations = (change.path for change in changes if posixpath.basename(change.path) != LOCK_FILE_NAME)
     return frozenset(posixpath.dirname(f"{COMMIT_ROOT}/{path}") for path in configurations)
 
 

@@ -1,0 +1,177 @@
+"""Find the commit that added a hash to a lock file, in the history of HEAD.
+
+As `git blame` does, the search follows the file's versions backwards until one lacks the hash. Unlike it, the search
+compares parsed entries, so a reformatted line is no addition. All lock files of a repository share one `git log`.
+"""
+
+import os
+import re
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+from contextlib import suppress
+from pathlib import PurePosixPath
+from typing import Final, NamedTuple
+
+from lockwarden.core.git.changed_paths import FileChange, LoggedCommit, list_all_changes
+from lockwarden.core.git.executable import Git
+from lockwarden.core.git.objects import read_object, resolve_commit_id
+from lockwarden.core.git.revisions import is_shallow
+from lockwarden.core.git.trees import find_tree_file
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.lockfile.other_files import Entries, read_entries
+from lockwarden.core.review.model.hash_commits import HashCommit
+from lockwarden.core.values import Hash, ProviderAddress
+from lockwarden.core.values.errors import GitError
+
+_DEPTHS: Final = (200, 10_000)
+"""How many first-parent commits each search covers. Most bad hashes are recent, and a long history is slow to read."""
+_OPERATION: Final = "find the commit that added a hash"
+
+
+class LockedHashAt(NamedTuple):
+    git_path: bytes
+    address: ProviderAddress
+    hash: Hash
+
+
+class _Version(NamedTuple):
+    """One version of one lock file."""
+
+    path: str
+    blob_id: str
+
+
+def find_hash_commits(git: Git, wanted: Collection[LockedHashAt]) -> dict[LockedHashAt, HashCommit]:
+    """Leave out the hashes that HEAD lacks, and those whose history is missing. Blocks. Raises GitError."""
+    head = resolve_commit_id(git, "HEAD", operation=_OPERATION)
+    if not head:
+        return {}
+    blobs = _Blobs(git)
+    versions = {path: _find_version(git, head, path) for path in {item.git_path for item in wanted}}
+    pending = {
+        item: version for item in wanted if (version := versions[item.git_path]) and blobs.locks(version.blob_id, item)
+    }
+
+    found: dict[LockedHashAt, HashCommit] = {}
+    for depth in _DEPTHS:
+        if not pending:
+            break
+        stop = resolve_commit_id(git, f"{head}~{depth}", operation=_OPERATION)
+        patterns = {_build_pattern(version.path) for version in pending.values()}
+        search = _Search(list_all_changes(git, head, sorted(patterns), stop=stop), blobs, is_shallow=is_shallow(git))
+        for item, version in list(pending.items()):
+            if commit := search.find_addition(item, version):
+                found[item] = HashCommit(
+                    id=commit.id,
+                    short_id=commit.short_id,
+                    authored=commit.authored,
+                    author=commit.author,
+                    subject=commit.subject,
+                )
+                del pending[item]
+        if not stop:
+            break  # That was the whole history.
+    return found
+
+
+def _find_version(git: Git, commit: str, git_path: bytes) -> _Version | None:
+    with suppress(GitError):  # The path may be a directory or a broken symlink there.
+        if (file := find_tree_file(git, commit, git_path)) is not None:
+            return _Version(os.fsdecode(file.path), file.id)
+    return None
+
+
+def _build_pattern(path: str) -> str:
+    """Atmos has a lock file name for each instance, and the target of a symlink can have any name."""
+    name = PurePosixPath(path).name
+    return f"*{LOCK_FILE_NAME}" if name.endswith(LOCK_FILE_NAME) else re.sub(r"[*?\[\\]", r"\\\g<0>", name)
+
+
+class _Blobs:
+    """Reads each version of a lock file once."""
+
+    def __init__(self, git: Git) -> None:
+        self._git = git
+        self._contents: dict[str, Entries | bytes | None] = {}
+
+    def locks(self, blob_id: str, item: LockedHashAt) -> bool | None:
+        """Return None if the blob cannot be read, as in a partial clone."""
+        if blob_id not in self._contents:
+            self._contents[blob_id] = self._read(blob_id)
+        content = self._contents[blob_id]
+        if content is None:
+            return None
+        # Whoever repairs an invalid file, such as a committed conflict, has not added the hashes that it had.
+        if isinstance(content, bytes):
+            return item.hash.text.encode(errors="replace") in content
+        # Nor does a move to another registry or namespace add a hash.
+        return any(item.hash in entry.hash_set for entry in content.values() if entry.address.type == item.address.type)
+
+    def _read(self, blob_id: str) -> Entries | bytes | None:
+        try:
+            data = read_object(self._git, blob_id, "blob", limit=self._git.limits.file_bytes, operation=_OPERATION)
+        except GitError:
+            return None
+        entries = read_entries(data)
+        return data if entries is None else entries
+
+
+class _Search:
+    def __init__(self, commits: Sequence[LoggedCommit], blobs: _Blobs, *, is_shallow: bool) -> None:
+        self._commits = commits
+        self._blobs = blobs
+        self._is_shallow = is_shallow
+        self._producers: defaultdict[_Version, list[tuple[int, FileChange]]] = defaultdict(list)
+        """The positions of the commits that wrote each version. A revert writes a version again."""
+        self._deleted: defaultdict[int, list[_Version]] = defaultdict(list)
+        self._old_places: dict[tuple[int, str], Sequence[_Version]] = {}
+        for position, commit in enumerate(commits):
+            for change in commit.changes:
+                if change.new_id:
+                    self._producers[_Version(change.path, change.new_id)].append((position, change))
+                else:
+                    self._deleted[position].append(_Version(change.path, change.old_ids[0]))
+
+    def find_addition(self, item: LockedHashAt, version: _Version) -> LoggedCommit | None:
+        """Return None rather than a commit that may only be the oldest one that we can see."""
+        position = -1
+        while producer := next((found for found in self._producers.get(version, ()) if found[0] > position), None):
+            position, change = producer
+            commit = self._commits[position]
+            earlier = [_Version(change.path, id_) for id_ in change.old_ids if id_]
+            is_new_file = not earlier
+            if is_new_file:
+                earlier = list(self._find_old_places(position, version))
+            has_hash = [self._blobs.locks(old.blob_id, item) for old in earlier]
+
+            if True not in has_hash:
+                is_cut = self._is_shallow and not commit.parents
+                # One side of a merge may have had the hash under the root's old path.
+                may_merge_a_move = len(commit.parents) > 1 and not all(change.old_ids)
+                may_be_another_move = is_new_file and self._may_have_deleted(position, item)
+                is_unsure = is_cut or may_merge_a_move or may_be_another_move or None in has_hash
+                return None if is_unsure else commit
+            if is_new_file and has_hash.count(True) > 1:
+                return None  # Each of those roots has its own history.
+            version = earlier[has_hash.index(True)]
+        return None
+
+    def _may_have_deleted(self, position: int, item: LockedHashAt) -> bool:
+        blob_ids = {old.blob_id for old in self._deleted.get(position, ())}
+        return any(self._blobs.locks(id_, item) is not False for id_ in blob_ids)
+
+    def _find_old_places(self, position: int, added: _Version) -> Sequence[_Version]:
+        """Return the lock files that the same commit deleted, and that an added one was most likely moved from."""
+        key = position, added.path
+        if key not in self._old_places:
+            deleted = self._deleted.get(position, ())
+            candidates = [old for old in deleted if old.blob_id == added.blob_id] or deleted
+            names = _split_path(added.path)
+            scores = {old: len(names & _split_path(old.path)) for old in candidates}
+            best = max(scores.values(), default=0)
+            self._old_places[key] = [old for old, score in scores.items() if score == best]
+        return self._old_places[key]
+
+
+def _split_path(path: str) -> frozenset[str]:
+    return frozenset(path.split("/"))
