@@ -13,7 +13,7 @@ from lockwarden.core.git.executable import Git
 from lockwarden.core.git.mainline import RAW_LOG_OPTIONS
 from lockwarden.core.git.revisions import parse_timestamp
 
-_FORMAT: Final = "--format=commit %H %P%x00%h%x00%at%x00%an <%ae>%x00%s"
+_FORMAT: Final = "--format=commit %H %P%x00%at%x00%an <%ae>%x00%s"
 _HEADER: Final = re.compile(rb"\n?commit ([0-9a-f]+) ([0-9a-f ]*)")
 _CHANGE: Final = re.compile(rb"\n?:+(?:[0-7]{6} )+((?:[0-9a-f]{40,64} )+)[A-Z]+")
 """A merge has one colon, one old mode and one old ID for each parent."""
@@ -34,7 +34,6 @@ class LoggedCommit(NamedTuple):
     id: str
     parents: tuple[str, ...]
     """Empty for a root commit, and at the boundary of a shallow clone."""
-    short_id: str
     authored: datetime | None
     author: str
     subject: str
@@ -71,11 +70,10 @@ def _parse_log(stdout: bytes) -> list[LoggedCommit]:
     fields = iter(stdout.split(b"\0"))
     for field in fields:
         if header := _HEADER.fullmatch(field):
-            short_id, timestamp, author, subject = (next(fields, b"") for _ in range(4))
+            timestamp, author, subject = (next(fields, b"") for _ in range(3))
             commit = LoggedCommit(
                 id=header[1].decode(),
                 parents=tuple(header[2].decode().split()),
-                short_id=_decode(short_id),
                 authored=parse_timestamp(timestamp),
                 author=_decode(author),
                 subject=_decode(subject),

@@ -62,11 +62,7 @@ def find_hash_commits(git: Git, wanted: Collection[LockedHashAt]) -> dict[Locked
         for item, version in list(pending.items()):
             if commit := search.find_addition(item, version):
                 found[item] = HashCommit(
-                    id=commit.id,
-                    short_id=commit.short_id,
-                    authored=commit.authored,
-                    author=commit.author,
-                    subject=commit.subject,
+                    id=commit.id, authored=commit.authored, author=commit.author, subject=commit.subject
                 )
                 del pending[item]
         if not stop:

@@ -36,7 +36,7 @@ def test_commit_has_its_date_author_and_subject(work: WorkTree) -> None:
     subject = f"commit {'0' * 40} "  # It must not pass for the next commit.
     work.git("commit", "-am", subject + "1", "--author=Mallory Ü <m@example.test>", "--date=2026-03-04T23:30:00-02:00")
     (commit,) = find_hash_commits(work.repository().git, [ask()]).values()
-    assert (commit.id, commit.short_id) == (work.git("rev-parse", "HEAD"), work.git("rev-parse", "--short", "HEAD"))
+    assert commit.id == work.git("rev-parse", "HEAD")
     assert (commit.author, commit.subject) == ("Mallory Ü <m@example.test>", subject + "1")
     assert commit.authored == datetime(2026, 3, 5, 1, 30, tzinfo=UTC)
 

@@ -28,7 +28,7 @@ def test_json_has_the_commit_of_each_committed_bad_hash(project: Project) -> Non
     commit = plant(team, "dev")
     team.lock("dev", "old", PLANTED, UNCOMMITTED)
 
-    (file,) = team.run("check", "--format=json", "dev", expected=1).report["files"]
+    (file,) = team.run("check", "--format=json", "dev", expected=1).report["lock_files"]
 
     assert {item["hash"]: item["added_in"] for item in file["providers"][0]["hashes"] if "added_in" in item} == {
         PLANTED: {"id": commit, "date": "2026-03-04T12:00:00Z", "author": "Eve <eve@example.test>", "subject": SUBJECT}
