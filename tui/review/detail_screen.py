@@ -191,8 +191,9 @@ class DetailScreen(BaseScreen):
         row = add_mirror_download(row, provider, screen.view.files)
         decision = screen.review.get_decision(provider, row)
         _, rereleases = self._rereleases.get(HashKey.from_hash(provider.address, row.hash), (None, ()))
+        commit = screen.review.get_hash_commit(provider, row.hash)
         return render_hash_detail(
-            provider, row, decision, width, review_context=screen.review.context, rereleases=rereleases
+            provider, row, decision, width, review_context=screen.review.context, rereleases=rereleases, commit=commit
         )
 
     def _list_steps(self) -> list[Step]:

@@ -4,7 +4,10 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.reports.model.findings import LocatedFinding
+from lockwarden.core.reports.model.report import ReportDiagnostic
 from lockwarden.core.review.model.hash_commits import HashCommit
 from lockwarden.core.values import Hash
 from lockwarden.core.values.amounts import format_count, summarize_names
@@ -13,7 +16,13 @@ _MAX_COMMITS: Final = 5
 _MAX_LOCATIONS: Final = 3
 
 
-def describe_hash_commits(hashes: Sequence[LocatedFinding], *, verbose: bool) -> list[str]:
+def note_hash_commits(diagnostic: ReportDiagnostic, *, verbose: bool) -> ReportDiagnostic:
+    hashes = [located for located in diagnostic.findings if located.finding.all_reasons]
+    notes = _describe_commits(hashes, verbose=verbose)
+    return replace(diagnostic, notes=(*diagnostic.notes, *notes)) if notes else diagnostic
+
+
+def _describe_commits(hashes: Sequence[LocatedFinding], *, verbose: bool) -> list[str]:
     """Return a note for each commit. It names its locations, unless that commit added every hash."""
     locations: defaultdict[HashCommit, list[str]] = defaultdict(list)
     for located in hashes:

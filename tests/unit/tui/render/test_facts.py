@@ -20,6 +20,7 @@ from fakes.repositories import (
 from msgspec.structs import replace
 
 from lockwarden.core.fix.versions.version_choices import Obstacle, VersionChoice
+from lockwarden.core.review.model.hash_commits import HashCommit
 from lockwarden.core.values import Version
 from lockwarden.tui.render.facts import Fact, list_facts, render_facts
 from lockwarden.tui.render.links import render_link
@@ -117,3 +118,17 @@ def test_only_a_version_that_the_policy_forbids_is_crossed_out():
     crossed = {next(iter(choice.obstacles)) for choice in choices if "✗" in render_choice(choice, locked, 1).plain}
 
     assert crossed == {Obstacle.DENIED, Obstacle.KEY_DENIED, Obstacle.TOO_NEW}
+
+
+def test_commit_is_named_only_for_a_bad_hash():
+    view = build_view(audit_roots({"a": Root(entry(WIDGET, PLANTED))}))
+    commit = HashCommit(id="1" * 40, authored=None, author="[b]Eve", subject="\x1b[2J" + "long " * 40)
+
+    def read_commits(rows):
+        review = replace(view.review, hash_commits={(view.provider.address, row.hash): commit for row in rows})
+        return [fact.value.plain for fact in list_facts(review, view.entry, None) if fact.label == "Added in"]
+
+    (text,) = read_commits(row for row in view.provider.rows if row.is_bad)
+    assert text.startswith("commit 111111111111 (unverified author [b]Eve): <U+001B>")
+    assert len(text) <= 120
+    assert read_commits(row for row in view.provider.rows if not row.is_bad) == []
