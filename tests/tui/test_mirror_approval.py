@@ -91,6 +91,8 @@ def test_token_in_the_url_is_written_to_no_file(demo_world: DemoWorld, ferry: De
 
     async def scenario(driver: Driver) -> None:
         await compare(driver, f"{demo_world.mirror_url}{token}/")
+        await driver.press("u")
+        assert "seems to contain a token" in driver.message
         await driver.press("A", "a")
         await driver.fill("our build")
         await driver.press("enter")
@@ -102,6 +104,32 @@ def test_token_in_the_url_is_written_to_no_file(demo_world: DemoWorld, ferry: De
     written = {path.name: path.read_text() for path in tmp_path.rglob("*.hcl")}
     assert written.keys() == {NAME, ".lockwarden.hcl", "approvals.hcl"}
     assert not any(token in text for text in written.values())
+
+
+@pytest.mark.parametrize("consents", [False, True])
+def test_url_with_a_path_is_saved_only_if_its_box_is_ticked(
+    demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path, consents: bool
+) -> None:
+    path = "sesame"
+    url = f"{demo_world.mirror_url}{path}/"
+
+    async def scenario(driver: Driver) -> None:
+        await compare(driver, url)
+        assert f"[ ] Save {url} in the policy (u to toggle). It will be committed" in driver.prose
+        if consents:
+            await driver.press("u")
+            assert f"[x] Save {url}" in driver.prose
+        await driver.press("A", "a")
+        await driver.fill("our build")
+        await driver.press("enter")
+        await driver.until_shown(f"You will commit {url}" if consents else "URL is not saved")
+        await write(driver)
+        (rule,) = driver.review.context.policy.sources
+        assert (rule.mirrors, rule.with_origin) == ((url,) if consents else (), True)
+
+    drive(open_app(demo_world, tmp_path, token=path), scenario, size=(120, 40))
+    with_url = {file.name for file in tmp_path.rglob("*.hcl") if path in file.read_text()}
+    assert with_url == ({".lockwarden.hcl"} if consents else set())
 
 
 @pytest.mark.parametrize("end", ["enter", "escape"])

@@ -44,6 +44,7 @@ _YIELDING_DEFAULTS: Final = (
     "review.open_roots",
     "review.trust",
     "review.approve_package",
+    "mirror.save_url",
 )
 """Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [

@@ -66,6 +66,7 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "mirror diff": ("mirror.diff", "d"),
         "edit mirror": ("mirror.edit", "i"),
         "save mirror": ("mirror.save_source", "p"),
+        "save url": ("mirror.save_url", "u"),
         "switch version": ("resolving.take", "space"),
         "reload conflict": ("resolving.read_again", "r"),
         "write resolved": ("resolving.write", "w"),

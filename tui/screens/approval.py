@@ -38,6 +38,8 @@ class ApprovalDraft(Struct, frozen=True, kw_only=True):
     until: date | None
     by: str
     """The approver, from Git's configuration or as entered."""
+    only_this_build: bool = False
+    """Whether to drop the publisher's hashes for the platforms of a mirror's builds."""
 
 
 @dataclass(slots=True)
@@ -47,6 +49,7 @@ class ApprovalForm:
     by: str = ""
     reason: str = ""
     until: str = ""
+    only_this_build: bool = False
 
 
 class ApprovalScreen(GuardedDialog[ApprovalDraft]):
@@ -100,10 +103,15 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
                 yield LineInput(
                     self._form.until, id="until", placeholder="in one year (press tab to type YYYY-MM-DD)", compact=True
                 )
+            yield from self.compose_options()
             yield Static(id="problem", markup=False)
             with Horizontal(id="answers"):
                 yield Button("Cancel (esc)", id="cancel")
                 yield Button("Preview (enter)", id="look")
+
+    def compose_options(self) -> ComposeResult:
+        """Yield further fields, below the expiry date."""
+        return ()
 
     def on_mount(self) -> None:
         """Show the full hashes and start looking up the user's identity."""
@@ -167,7 +175,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
         elif until is not None and self._today is not None and until < self._today:
             self._show_error(f"the expiry date is in the past (today is {self._today} in UTC)", "#until")
         else:
-            self._close(ApprovalDraft(reason=reason, until=until, by=by))
+            self._close(ApprovalDraft(reason=reason, until=until, by=by, only_this_build=self._form.only_this_build))
 
     def _show_error(self, problem: str, selector: str) -> None:
         widget = self.query_one("#problem", Static)

@@ -3,12 +3,12 @@
 import asyncio
 
 import pytest
-from builders.versioned_releases import DARWIN, LINUX, WINDOWS
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS
 from end_to_end.support.mirrors.company import NEW, OLD, POLICY
 from end_to_end.support.mirrors.compared_mirror import ADDRESS, NAME
 from end_to_end.support.repositories.fix_project import render_rule
 from end_to_end.support.tui.company_review import open_review, read_records
-from end_to_end.support.tui.hint_following import approve, follow
+from end_to_end.support.tui.hint_following import approve, confirm, follow
 from fakes.git_commands import git
 
 from lockwarden.core.values import ProviderAddress
@@ -65,6 +65,31 @@ def test_form_and_preview_name_the_mirror_and_the_other_packages_that_they_lock(
         assert d.prose.startswith(f"Approve 4 packages from {host} Leave out")
 
     open_review(mirror, scenario)
+
+
+def test_accepting_only_the_build_takes_two_changes_that_pass(mirror):
+    directory, published = mirror.project.directory, mirror.releases[OLD].packages
+    mirror.configure(mirror.method)
+
+    async def scenario(d):
+        await d.press("C")
+        await d.settle()
+        await d.press("a")
+        assert "[ ] Accept only this build" in d.prose
+        await d.fill("our own build")
+        await d.press("ctrl+o")
+        assert "[x] Accept only this build" in d.prose
+        await d.press("enter")
+        await d.reach(MirrorPreviewScreen)
+        assert f"Leaves no package for {LINUX} on a machine without this mirror" in d.prose
+        assert "`init` still accepts the publisher's package" in d.prose
+        await confirm(d)
+
+    open_review(mirror, scenario, with_origin=True)
+    text = (directory / LOCK_FILE).read_text()
+    assert mirror.packages[OLD][LINUX].h1 in text
+    assert not any(hash_ in text for hash_ in published[LINUX].hashes)
+    assert all(hash_ in text for hash_ in published[DARWIN].hashes)
 
 
 def test_form_shows_no_single_hash_for_several_packages(mirror):

@@ -39,6 +39,7 @@ from lockwarden.core.review.mirrors.comparison import (
 from lockwarden.core.review.mirrors.saving import (
     OriginCheck,
     is_fully_saved,
+    is_saved_by_default,
     save_mirror,
     select_saved_providers,
     will_be_confirmed,
@@ -311,9 +312,27 @@ def test_only_the_origin_setting_is_saved_for_a_url_with_a_token(at_origin, bloc
     url = "https://mirror.example.test/k9Xq2LmZ8vRt4WpY7nB3cD6f/"
     packages = compare_mirror(build_review(at_origin, REBUILT))
     providers = select_saved_providers(packages, packages, ())
-    saved = load_context(save_mirror(EMPTY_CONTEXT.policy, Path("/"), url, providers).decode())
+    saved = load_context(save_mirror(EMPTY_CONTEXT.policy, Path("/"), None, providers).decode())
     assert [(rule.mirrors, rule.with_origin) for rule in saved.policy.sources] == blocks
     assert is_fully_saved(url, compare_mirror_for_roots([build_review(at_origin, REBUILT, context=saved)]), ())
+
+
+@pytest.mark.parametrize(
+    ("location", "by_default", "once_in_policy"),
+    [
+        ("https://mirror.example.test/", True, True),
+        ("https://mirror.example.test/qzkvwmxhrtpd/", False, True),
+        ("https://mirror.example.test/a/", False, True),
+        ("http://127.0.0.1:8080/providers/", False, True),
+        ("https://mirror.example.test/k9Xq2LmZ8vRt4WpY7nB3cD6f/", False, False),
+        ("oci://registry.example.test/providers/{namespace}/{type}", True, True),
+        ("/srv/providers", True, True),
+    ],
+)
+def test_url_with_a_path_is_saved_only_with_consent(location: str, by_default: bool, once_in_policy: bool) -> None:
+    policy = load_context(f'sources {{\n providers = ["acme/*"]\n mirrors = ["{location}"]\n}}\n').policy
+    assert is_saved_by_default(location, [policy, EMPTY_CONTEXT.policy]) is by_default
+    assert is_saved_by_default(location, [policy]) is once_in_policy
 
 
 @pytest.mark.parametrize(
