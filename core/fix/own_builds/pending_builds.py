@@ -57,8 +57,8 @@ def find_pending_builds(result: FixResult, addresses: Collection[str] = ()) -> P
     for review, build in on_mirror:
         _, versions = by_file.setdefault(review.lock_file.path, (review, {}))
         versions[build.address] = build.version
-    audits = [audit for file in result.files for audit in _index_audits(file).values() if audit.has_implied_origin]
-    implied = {(audit.address, audit.version) for audit in audits}
+    audits = (audit for file in result.files for audit in _index_audits(file).values())
+    implied = {(audit.address, audit.version) for audit in audits if audit.has_implied_response}
     return PendingBuilds(mirror, [_build_draft(review, versions, implied) for review, versions in by_file.values()])
 
 

@@ -1,9 +1,11 @@
 """Tell a team's own version of a provider from one that the registry has withdrawn. Only an approval can."""
 
 from collections.abc import Iterable, Iterator
+from datetime import date
 
 from msgspec.structs import replace
 
+from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.model.context import ReviewContext
@@ -19,7 +21,12 @@ def is_approved_own_version(entry: LockedProvider, audit: Audit, context: Review
         return False
     records = context.approvals.list_for(entry.address, entry.version)
     approvals = replace(context.approvals, records=tuple(record for record in records if record.verdict.is_mirror_only))
-    packages = find_approved_packages(audit, approvals, context.today)
+    return are_packages_approved(entry, audit, approvals, context.today)
+
+
+def are_packages_approved(entry: LockedProvider, audit: Audit, approvals: Approvals, today: date) -> bool:
+    """Return whether each package that the entry locks has a valid approval."""
+    packages = find_approved_packages(audit, approvals, today)
 
     # An entry that a write is about to fill will lock the packages that were downloaded.
     locked = select_package_hashes(entry)
@@ -30,7 +37,7 @@ def is_approved_own_version(entry: LockedProvider, audit: Audit, context: Review
     remaining = locked.difference(*(package.facts.hashes for package in packages))
     get_platforms = Evidence(audit).get_platforms
     return all(
-        approvals.find_valid(entry.address, entry.version, hash_, today=context.today, platforms=get_platforms(hash_))
+        approvals.find_valid(entry.address, entry.version, hash_, today=today, platforms=get_platforms(hash_))
         for hash_ in remaining
     )
 
