@@ -71,7 +71,8 @@ async def fill_mirror(
     )
     with nullcontext() if dry_run else lock_mirror(base):
         async with store:
-            filler = MirrorFiller(base, store, platforms, report, dry_run=dry_run)
+            mirrors = _list_other_mirrors(runtime, base)
+            filler = MirrorFiller(base, store, platforms, report, dry_run=dry_run, configured_mirrors=mirrors)
 
             # 2. Hash what the mirror already has. The store then offers these files in place of downloads.
             readable = ((file.lock_file, file.context) for file in loaded.files if file.lock_file)
@@ -103,6 +104,13 @@ def _choose_platforms(options: AuditOptions) -> MirrorPlatforms:
     if options.platforms.is_automatic:
         return replace(platforms, this_machine=current_platform())
     return platforms
+
+
+def _list_other_mirrors(runtime: Runtime, output: Path) -> list[str]:
+    """Return the CLI configuration's mirrors, except the directory that is being filled."""
+    specs = runtime.configured.sources if runtime.configured else ()
+    locations = (spec.location for spec in specs if spec.kind.traits.is_mirror)
+    return [location for location in locations if location != str(output.resolve())]
 
 
 def _adapt_options(options: AuditOptions) -> AuditOptions:

@@ -28,6 +28,8 @@ def check_missing_builds(
             for platform, build in find_patched_builds(entry, context.approvals).items()
             if all(_lacks_build(mirror, platform, build, others) for mirror in mirrors)
         }
+    elif context.required_platforms is None:
+        return  # The command installs nothing from its sources. `fill-mirror` does not even use the configured ones.
     else:
         # No write adds the publisher's hashes beside a patch, so say why `init` fails on this machine.
         missing = {current_platform()} & patch_only

@@ -53,7 +53,7 @@ def test_hash_approval_warns_about_a_lost_patch(company, verdict, warns):
     company.adopt(PATCHED, verdict=verdict)
     company.mirrored[PATCHED, NEW] = dict(company.public[PATCHED, NEW].packages)
     company.serve()
-    assert ("approved-build-missing" in company.run("upgrade", PATCHED).out) is warns
+    assert ("approved-build-missing" in company.run("upgrade", f"{PATCHED}={NEW}").out) is warns
     assert ("approved-build-missing" in find_codes(company.run_ci(), "warning")) is warns
 
 

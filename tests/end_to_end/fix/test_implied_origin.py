@@ -43,6 +43,8 @@ from lockwarden.demo.world import Response, World
 
 KNOWN, PRIVATE = "datadog/datadog", "hashicorp/ledger"
 ADDED = "solaris_amd64"
+ROOT_FILES = ("main.tf", ".terraform.lock.hcl")
+IGNORE_SIGNER = render_rule("ignore", 'codes = ["change-new-signer"]', 'reason = "Rotated"')
 WITHOUT_ORIGIN = render_rule("sources", "with_origin = false")
 
 
@@ -78,6 +80,8 @@ class Office:
     failing: str | None = None
     """The end of the paths at which every host except the mirror fails."""
     status: int = 503
+    page: bytes = b""
+    """What those paths serve instead of failing, as a proxy's block page does."""
 
     def use(self, name=KNOWN, host=HOST):
         self.address = f"{host}/{name}"
@@ -90,11 +94,14 @@ class Office:
         self.project.write({"main.tf": render_configuration({name: ""})})
         self.lock()
 
-    def lock(self, *hashes):
+    def lock(self, *hashes, version=OLD):
         """Lock the mirror's packages, unless `hashes` are given."""
         header = render_header("terraform" if self.address.startswith(HOST) else "tofu")
-        hashes = hashes or [package.h1 for package in self.mirrored[OLD].values()]
-        self.project.lock_file.write_text(header + render_entry(self.published[self.address, OLD], hashes))
+        hashes = hashes or [package.h1 for package in self.mirrored[version].values()]
+        self.project.lock_file.write_text(header + render_entry(self.published[self.address, version], hashes))
+
+    def list_locked(self, scheme):
+        return set(re.findall(f'"({scheme}:.*)"', self.project.lock_file.read_text()))
 
     def build(self, platform, version=OLD):
         """Put an own build on the mirror. The root locks it if it is of the locked version."""
@@ -105,11 +112,14 @@ class Office:
     def zip_again(self, platform):
         self.mirrored[OLD][platform] = zip_again(self.mirrored[OLD][platform])
 
-    def approve(self, platform, at):
-        fields = {"version": OLD, "hashes": self.mirrored[OLD][platform].hashes, "platform": platform}
+    def approve(self, platform, at=None, version=OLD):
+        at = at or f"{datetime.now(UTC):%Y-%m-%dT00:00:00Z}"
+        fields = {"version": version, "hashes": self.mirrored[version][platform].hashes, "platform": platform}
         fields |= {"verdict": "different", "by": "Ada <ada@example.test>", "reason": "our build", "at": at}
         lines = "".join(f"  {key} = {json.dumps(value)}\n" for key, value in fields.items())
-        self.project.write({APPROVALS: f'approval "{self.address}" {{\n{lines}}}\n'})
+        path = self.project.directory / APPROVALS
+        earlier = path.read_text() if path.exists() else ""
+        self.project.write({APPROVALS: earlier + f'approval "{self.address}" {{\n{lines}}}\n'})
 
     def pin(self, pattern):
         fingerprint = self.releases[OLD].offered[0].fingerprint
@@ -135,7 +145,7 @@ class Office:
 
         def respond(host, path, _headers=()):
             if self.failing is not None and host not in MIRROR_URL and path.endswith(self.failing):
-                return Response.from_status(self.status)
+                return Response.from_bytes(self.page) if self.page else Response.from_status(self.status)
             return world.respond(host, path)
 
         self.project.server.serve(respond)
@@ -441,22 +451,41 @@ class TestMirrorReview:
 
         open_review(company, scenario)
 
-    @pytest.mark.parametrize("has_new_signer", [False, True])
-    def test_upgrade_to_an_own_build_passes_without_the_registry(self, office, signed_by_stranger, has_new_signer):
-        if has_new_signer:
-            office.releases[NEW] = signed_by_stranger[NEW]
+    @pytest.mark.parametrize("is_published", [True, False])
+    def test_upgrade_to_an_own_build_passes_without_the_registry(self, office, is_published):
+        if not is_published:
+            del office.releases[NEW]
         own = office.build(LINUX, NEW)
         office.project.commit()
 
         async def scenario(driver):
             await choose_latest(driver, KNOWN)
-            await give_reason(driver, "A")
+            await give_reason(driver, *(["A"] if is_published else ["space", "down", "space"]))
             await driver.until_shown("Write")
             await driver.press("y")
             await driver.until(lambda: own.h1 in office.project.lock_file.read_text())
 
         open_review(SimpleNamespace(project=office.project, world=office.build_world()), scenario)
         office.project.commit()
+        for office.failing in (None, ""):
+            office.check()
+
+    def test_own_version_that_a_bot_has_locked_can_be_approved(self, office):
+        del office.releases[NEW]
+        office.project.commit()
+        office.lock(version=NEW)
+        assert "press `C`" in office.run("check", expected=1).out
+
+        async def scenario(driver):
+            await select(driver, KNOWN)
+            await driver.press("C")
+            await driver.until_shown("WITHDRAWN")
+            await give_reason(driver, "space", "down", "space")
+            await driver.until_shown("Write")
+            await driver.press("y")
+            await driver.until((office.project.directory / APPROVALS).exists)
+
+        open_review(SimpleNamespace(project=office.project, world=office.build_world()), scenario)
         for office.failing in (None, ""):
             office.check()
 
@@ -467,10 +496,6 @@ class TestWrites:
         before = office.project.lock_file.read_text()
         assert "with_origin = false" in office.run("upgrade", "--all", expected=1).out
         assert office.project.lock_file.read_text() == before
-
-    def test_upgrade_warns_about_a_version_that_the_registry_does_not_list(self, office):
-        del office.releases[NEW]
-        assert LeftOutOrigin.VERSION_NOT_LISTED.label in office.run("upgrade", "--all").out
 
     @pytest.mark.parametrize("command", ["fix", "lock"])
     def test_unapproved_own_build_keeps_its_hash(self, office, command):
@@ -511,22 +536,184 @@ class TestWrites:
         office.check()
 
 
-class TestNewSigner:
-    """The way out of a refusal would be a pin, which a CI that reaches only the mirror could not check."""
+class TestContradictedRelease:
+    @pytest.mark.parametrize("code", ["version-withdrawn", "signature-bad"])
+    def test_it_fails_only_while_it_is_new_in_the_repository(self, office, code):
+        if code == "version-withdrawn":
+            del office.releases[NEW]
+        else:
+            office.releases[NEW] = replace(office.releases[NEW], signature=office.releases[OLD].signature)
+        office.project.commit()
+        office.run("upgrade", "--all", expected=1)
+        assert NEW not in office.project.lock_file.read_text()
 
-    def test_rotation_only_warns(self, office, signed_by_stranger):
+        office.lock(version=NEW)
+        assert find_codes(office.check("--base=HEAD", expected=1)) == {code}
+        office.project.commit()
+        office.project.write({f"copy/{name}": (office.project.directory / name).read_text() for name in ROOT_FILES})
+        office.check("-r", "--base=HEAD")
+
+    def test_each_locked_package_needs_a_merged_approval(self, office):
+        del office.releases[NEW]
+        office.approve(LINUX, version=NEW)
+        office.project.commit()
+        office.lock(version=NEW)
+        office.approve(DARWIN, version=NEW)
+        office.check("--base=HEAD", expected=1)
+        office.lock(office.mirrored[NEW][LINUX].h1, version=NEW)
+        office.check("--base=HEAD", f"--platform={LINUX}")
+
+    def test_block_page_is_no_bad_signature(self, office):
+        office.project.commit()
+        office.failing, office.page = "SHA256SUMS", b"<html><body>Blocked by policy</body></html>"
+        office.run("upgrade", "--all")
+        assert office.mirrored[NEW][LINUX].h1 in office.list_locked("h1")
+
+
+class TestRequiredChecksums:
+    @staticmethod
+    def require(office, *platforms):
+        rules = ['schemes = ["h1", "zh"]', *([f"platforms = {json.dumps(platforms)}"] if platforms else [])]
+        office.project.write({POLICY: render_rule("require", *rules)})
+
+    def test_fix_and_upgrade_lock_what_a_mirror_only_job_can_verify(self, office):
+        self.require(office, DARWIN)
+        office.run(*list_commands(office.run("check", expected=1).out, "fix")[0])
+        assert office.list_locked("zh") == {office.mirrored[OLD][DARWIN].zh}
+        office.run("upgrade", "--all")
+        assert office.list_locked("zh") == {office.mirrored[NEW][DARWIN].zh}
+        office.failing = ""
+        office.check()
+
+    @pytest.mark.parametrize("is_patch_served", [True, False])
+    def test_patched_platform_gets_none(self, office, is_patch_served):
+        self.require(office, LINUX, DARWIN)
+        office.build(LINUX)
+        office.approve(LINUX)
+        if not is_patch_served:
+            office.mirrored[OLD][LINUX] = office.releases[OLD].packages[LINUX]
+        office.run("lock", f"--platform={DARWIN}", "--platform=auto", expected=None)
+        assert office.list_locked("zh") == {office.mirrored[OLD][DARWIN].zh}
+
+    def test_unpacked_mirror_gets_a_hint_that_finishes(self, office, tmp_path):
+        write_unpacked(tmp_path / "packages", office.list_copies())
+        configure(office.project, f'filesystem_mirror {{ path = "{tmp_path / "packages"}" }}')
+        self.require(office, LINUX)
+        report = office.run("check", expected=1).out
+        assert not list_commands(report, "fix")
+        assert "--with-origin" in report
+        office.run("fix", "--with-origin")
+        office.check()
+
+
+class TestLaggingMirror:
+    @pytest.mark.parametrize("had_platform", [True, False])
+    def test_only_a_platform_that_the_mirror_had_warns(self, office, had_platform):
+        office.project.commit()
+        del office.mirrored[NEW][DARWIN]
+        if not had_platform:
+            del office.mirrored[OLD][DARWIN]
+        for report in (office.run("upgrade", "--all", "--with-origin"), office.run("check", "--base=HEAD")):
+            assert ("install-fails" in list_codes(report.out)) is had_platform
+            assert (f"would fail on {DARWIN}" in report.out) is had_platform
+
+
+class TestPatches:
+    @pytest.fixture
+    def patched(self, office):
+        office.build(LINUX)
+        office.approve(LINUX)
+        office.project.commit()
+        return office
+
+    @pytest.mark.parametrize("failing", [None, ""], ids=["connected", "mirror only"])
+    def test_upgrade_drops_a_patch_only_for_a_named_version(self, patched, failing):
+        patched.failing = failing
+        refusal = patched.run("upgrade", "--all", expected=1).out
+        assert patched.mirrored[OLD][LINUX].h1 in patched.list_locked("h1")
+        patched.run(*list_commands(refusal, "upgrade")[0])
+        assert "approved-build-missing" in find_codes(patched.check("--base=HEAD"), "warning")
+
+    @pytest.mark.parametrize("cause", ["excluded", "gone from the mirror"])
+    def test_version_that_cannot_stay_is_left(self, patched, cause):
+        if cause == "excluded":
+            patched.project.write({"main.tf": render_configuration({KNOWN: f">= {NEW}"})})
+        else:
+            del patched.mirrored[OLD]
+        assert "approved-build-missing" in list_codes(patched.run("upgrade", "--all").out)
+
+    def test_approved_successor_needs_no_registry(self, patched):
+        successor = patched.build(LINUX, NEW)
+        patched.approve(LINUX, version=NEW)
+        patched.project.commit()
+        patched.failing = ""
+        patched.run("upgrade", "--all")
+        assert successor.h1 in patched.list_locked("h1")
+        assert "approved-build-missing" not in find_codes(patched.check("--base=HEAD"), "warning")
+
+    @pytest.mark.parametrize("failing", [None, ""], ids=["connected", "mirror only"])
+    def test_only_a_merged_approval_lets_a_patch_replace_the_publishers_hash(self, office, failing):
+        office.failing = failing
+        office.project.commit()
+        office.build(LINUX)
+        office.approve(LINUX)
+        assert "change-hashes-swapped" in find_codes(office.check("--base=HEAD", expected=1))
+
+        office.lock(*(office.releases[OLD].packages[platform].h1 for platform in (LINUX, DARWIN)))
+        office.project.commit()
+        office.lock()
+        office.check("--base=HEAD")
+
+    @pytest.mark.parametrize("failing", [None, ""], ids=["connected", "mirror only"])
+    def test_publishers_hash_cannot_replace_a_patch(self, patched, failing):
+        patched.failing = failing
+        patched.mirrored[OLD][LINUX] = patched.releases[OLD].packages[LINUX]
+        patched.approve(LINUX)
+        patched.project.commit()
+        patched.lock()
+        assert "change-hashes-swapped" in find_codes(patched.check("--base=HEAD", expected=1))
+
+    def test_fill_mirror_names_the_sources_that_have_the_patch(self, patched, tmp_path):
+        command = ("fill-mirror", "--output", tmp_path / "filled")
+        result = patched.run(*command, "--format=json", expected=1)
+        assert "approved-build-missing" not in result.out
+        (options,) = set(re.findall(r"`(--source [^`]+)`", result.out))
+        patched.run(*command, *options.split())
+        (archive,) = (tmp_path / "filled").rglob(f"*{LINUX}.zip")
+        assert archive.read_bytes() == patched.mirrored[OLD][LINUX].archive
+
+
+class TestNewSigner:
+    def test_rotation_needs_a_pin(self, office, signed_by_stranger):
         office.project.commit()
         office.releases[NEW] = signed_by_stranger[NEW]
-        office.run("upgrade", "--all", "--with-origin", expected=1)
-        assert "change-new-signer" in list_codes(office.run("upgrade", "--all").out)
-        assert "change-new-signer" in find_codes(office.check("--base=HEAD"), "warning")
+        del office.mirrored[OLD]
+        refusal = office.run("upgrade", "--all", expected=1).out
+        office.run(*list_commands(refusal, "pin")[0])
+        office.run("upgrade", "--all")
+        office.check("--base=HEAD")
 
-    def test_release_that_the_cache_saw_with_another_signer_only_warns(self, office, signed_by_stranger):
+    def test_ignore_block_accepts_a_rotation_that_another_zip_does_not_hide(self, office, signed_by_stranger):
+        office.project.commit()
+        office.releases[NEW] = signed_by_stranger[NEW]
+        office.mirrored[NEW][LINUX] = zip_again(office.mirrored[NEW][LINUX])
+        office.lock(version=NEW)
+        assert find_codes(office.check("--base=HEAD", expected=1)) == {"change-new-signer"}
+
+        office.lock()
+        office.project.write({POLICY: IGNORE_SIGNER})
+        office.project.commit()
+        office.run("upgrade", "--all")
+        for office.failing in (None, ""):
+            office.check("--base=HEAD")
+
+    def test_release_that_the_cache_saw_with_another_signer_needs_a_decision(self, office, signed_by_stranger):
         office.check()
         office.releases = dict(signed_by_stranger)
-        office.run("upgrade", "--all", "--with-origin", expected=1)
-        assert signed_by_stranger[NEW].offered[0].fingerprint in office.run("upgrade", "--all").out
-        assert office.mirrored[NEW][LINUX].h1 in office.project.lock_file.read_text()
+        office.run("upgrade", "--all", expected=1)
+        office.project.write({POLICY: IGNORE_SIGNER})
+        office.run("upgrade", "--all")
+        assert office.mirrored[NEW][LINUX].h1 in office.list_locked("h1")
 
     def test_pin_still_rejects_another_key(self, office, signed_by_stranger):
         office.pin(office.address)

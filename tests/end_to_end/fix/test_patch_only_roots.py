@@ -122,7 +122,8 @@ class TestWrites:
         assert not accepts_unpatched(company, NEW)
 
         company.project.write({APPROVALS: approvals})
-        assert MISSING in find_codes(company.run("upgrade", PATCHED, "dev"), "warning")
+        company.run("upgrade", PATCHED, "dev", expected=1)
+        assert MISSING in find_codes(company.run("upgrade", f"{PATCHED}={NEW}", "dev"), "warning")
         assert accepts_unpatched(company, NEW)
 
     def test_only_a_named_platform_gives_up_the_patch(self, company):

@@ -10,6 +10,7 @@ from builders.reviews import entry
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.left_out_origin import LeftOutOrigin
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.policy.edit import parse_generated_policy
 from lockwarden.core.policy.model import NO_POLICY
@@ -189,22 +190,41 @@ def test_stand_in_is_requested_only_for_a_lost_release(old, is_needed: bool) -> 
     assert (find_stand_in(known, build_context()) is not None) is is_needed
 
 
+def leave_out(version: str, response, reason=LeftOutOrigin.ZIPPED_AGAIN):
+    locked, mirrored = release(version, MIRRORED)
+    return locked, replace(mirrored, left_out_origin=reason, left_out_response=response)
+
+
+BLOCKED = leave_out("1.0.0", None, LeftOutOrigin.REQUEST_FAILED)
+UNKNOWN = ChangeKind.SIGNER_UNKNOWN, Severity.WARNING
+
+
 @pytest.mark.parametrize(
-    ("new", "old", "expected"),
+    ("new", "known", "expected"),
     [
-        (THEIRS, OURS, WARNS),
-        (UNSIGNED, OURS, (ChangeKind.PROTECTION_REMOVED, Severity.WARNING)),
-        (THEIRS, NOT_ASKED, None),
-        (THEIRS, MIRRORED, None),
+        (THEIRS, precedents(release("1.0.0", OURS)), FAILS),
+        (THEIRS, precedents(leave_out("1.0.0", OURS)), FAILS),
+        (OURS, precedents(leave_out("1.0.0", OURS)), None),
+        (OURS, precedents(leave_out("1.0.0", DELETED), stand_in=leave_out("0.9.0", OURS)), None),
+        (THEIRS, precedents(leave_out("1.0.0", DELETED), stand_in=leave_out("0.9.0", OURS)), FAILS),
+        (UNSIGNED, precedents(release("1.0.0", OURS)), (ChangeKind.PROTECTION_REMOVED, Severity.ERROR)),
+        (THEIRS, precedents(BLOCKED), UNKNOWN),
+        (UNSIGNED, precedents(BLOCKED), UNKNOWN),
+        (THEIRS, precedents(release("1.1.0", OURS), [BLOCKED]), UNKNOWN),
     ],
 )
-def test_implied_origin_never_demands_a_pin(new, old, expected) -> None:
-    implied = replace(release("2.0.0", new)[1], has_implied_origin=True)
-    change = judge_signer(implied, precedents(release("1.0.0", old)), build_context())
-    assert (change and (change.kind, change.severity)) == expected
-    assert change is None or find_remedy(change.hint, PinKey) is None
-    pinned = judge_signer(implied, precedents(release("1.0.0", OURS)), build_context(policy=policy(key(STRANGER))))
-    assert pinned.severity is not Severity.ERROR
+def test_mirror_hides_no_signer_and_its_blocked_registry_stops_nothing(new, known, expected) -> None:
+    compared = replace(release("2.0.0", new)[1], has_implied_origin=True)
+    for implied in (compared, leave_out("2.0.0", new)[1]):
+        change = judge_signer(implied, known, build_context())
+        assert (change and (change.kind, change.severity)) == expected
+        # A check that leaves the registry out could not verify a pin.
+        if expected == FAILS:
+            assert (find_remedy(change.hint, PinKey) is not None) is (implied is compared)
+
+
+def test_ignore_block_also_covers_a_blocked_registry() -> None:
+    assert judge(THEIRS, precedents(BLOCKED), rules=IGNORING) is None
 
 
 def test_nearest_versions_are_compared() -> None:

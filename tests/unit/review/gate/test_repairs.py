@@ -38,7 +38,7 @@ def test_refusal_has_a_hint_that_is_not_fix(hint: str) -> None:
     proposed = review_with_error("2.0.0", ProblemCode.PLATFORM_REQUIRED)
     proposed = replace(proposed, problems=(replace(proposed.problems[0], hint=hint),))
     (refusal,) = check_new_problems(
-        SimpleNamespace(current=None, proposed=proposed, entry=proposed.entry, is_move=False)
+        SimpleNamespace(current=None, draft=proposed, proposed=proposed, entry=proposed.entry, is_move=False)
     )
     assert refusal.hint
     assert not suggests(refusal.hint, Action.FIX)
