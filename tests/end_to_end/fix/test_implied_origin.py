@@ -563,6 +563,12 @@ class TestContradictedRelease:
         office.lock(office.mirrored[NEW][LINUX].h1, version=NEW)
         office.check("--base=HEAD", f"--platform={LINUX}")
 
+    def test_locked_release_of_a_pinned_provider_is_not_new_to_fix(self, office):
+        office.pin(office.address)
+        del office.releases[OLD]
+        office.project.commit()
+        assert "does not list version" not in office.run("fix", expected=3).out
+
     def test_block_page_is_no_bad_signature(self, office):
         office.project.commit()
         office.failing, office.page = "SHA256SUMS", b"<html><body>Blocked by policy</body></html>"
