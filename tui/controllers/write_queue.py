@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from textual.app import App
 from textual.timer import Timer
 
+from lockwarden.core.system.lazy_imports import has_deferred_imports, load_deferred_imports
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.tui.screens.file_edits import WriteStep
 from lockwarden.tui.screens.review_app import ReviewApp
@@ -88,6 +89,8 @@ class WriteQueue:
         try:
             async with self._app.loader.pause_polling():  # This lock also keeps the writes in order.
                 self._unwritten_rules.update(dict.fromkeys(job.rule_edits, job))
+                if has_deferred_imports():  # One of them could fail between two files.
+                    await asyncio.to_thread(load_deferred_imports)
                 await write(job)
         except Exception as error:
             job.failure = f"internal error: {type(error).__name__}"
