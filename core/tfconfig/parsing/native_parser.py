@@ -11,6 +11,7 @@ from typing import Final
 from lockwarden.core.hcl.identifiers import NAME_CHARACTER
 from lockwarden.core.tfconfig.parsing.lexer import ConfigScanner, ConfigToken, ConfigTokenKind
 from lockwarden.core.tfconfig.parsing.syntax import COMPUTED, Attribute, Block, Body, Reference, Table, Text, Value
+from lockwarden.core.values.late_patterns import LazyPattern
 
 _CLOSING: Final = {"{": "}", "[": "]", "(": ")"}
 _LINE_ENDS: Final = frozenset({ConfigTokenKind.NEWLINE, ConfigTokenKind.END})
@@ -21,6 +22,12 @@ _SKIMMED_HEADER: Final = re.compile(
     r"(resource|data|ephemeral|action|import|removed|module|provider|variable|output|locals|moved)"
     rf'(?: "({NAME_CHARACTER}++)")?(?: "({NAME_CHARACTER}++)")? \{{'
 )
+_NAMES: Final = r"[A-Za-z_][\w-]*+(?:\.[A-Za-z_][\w-]*+)*+"
+_KEY: Final = r"""\[(?:\d++|"[^"\\$%\r\n]*+")\]"""
+_ADDRESS_ARGUMENT: Final = LazyPattern(
+    rf"[ \t]*+(?P<name>\w++) *+=(?P<expression> *+(?P<names>{_NAMES})(?:{_KEY}(?:\.{_NAMES})?+)*+ *+)\r?\n", re.ASCII
+)
+"""A line such as `to = module.net["a"].aws_vpc.main`. A generated file can have hundreds of thousands."""
 _IRRELEVANT_BLOCKS: Final = frozenset({"variable", "output", "locals", "moved"})
 
 
@@ -81,15 +88,21 @@ class _Parser:
                 continue
             end = scanner.position
             scanner.seek(header.end())
-            line, attributes = scanner.line, []
-            for offset in offsets:
-                scanner.seek(offset)
-                name = scanner.next().value
-                self._advance()
-                attributes.append(self._parse_attribute(name, 1, scanner.line))
+            line = scanner.line
+            attributes = tuple(map(self._parse_argument_at, offsets))
             scanner.seek(end)
-            yield Block(header[1], tuple(filter(None, header.group(2, 3))), Body(tuple(attributes)), line)
+            yield Block(header[1], tuple(filter(None, header.group(2, 3))), Body(attributes), line)
         self._token = newline
+
+    def _parse_argument_at(self, offset: int) -> Attribute:
+        scanner = self._scanner
+        scanner.seek(offset)
+        if address := _ADDRESS_ARGUMENT.match(scanner.text, offset):
+            value = Reference(tuple(address["names"].split(".")))
+            return Attribute(address["name"], value, scanner.line, None, address["expression"])
+        name = scanner.next().value
+        self._advance()
+        return self._parse_attribute(name, 1, scanner.line)
 
     def _parse_attribute(self, name: str, depth: int, line: int) -> Attribute:
         start = self._scanner.position

@@ -96,6 +96,28 @@ def test_blocks_are_skimmed(block: str, client: Client, monkeypatch: pytest.Monk
 
 
 @pytest.mark.parametrize(
+    ("address", "needs_tokens"),
+    [
+        ("a_b.c", False),
+        ('module.m["x.y]"].module.n[0].a_b.c-d[1]  ', False),
+        ("a_b.c[each.key]", True),
+        ('a_b.c["${d}"]', True),
+        ("a_b.c # why", True),
+        ("a_b.c\u0301", True),
+        ("f(a_b.c)", True),
+    ],
+)
+def test_plain_address_needs_no_tokens(address: str, needs_tokens: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    text = f"\nimport {{\r\n  to = {address}\r\n}}\r\n" * 20
+    full, outline = (parse_native_body(text, outline=flag).blocks[-1].body.attributes[0] for flag in (False, True))
+    assert (outline, outline.line, outline.expression) == (full, full.line, full.expression)
+    if not needs_tokens:
+        monkeypatch.setattr(lexer, "MAX_TOKENS", 10)
+        monkeypatch.setattr(lexer, "_CHARACTERS_PER_TOKEN", len(text))
+        assert len(parse_native_body(text, outline=True).blocks) == 20
+
+
+@pytest.mark.parametrize(
     ("text", "is_over_limit"), [("a = 1" + "+1" * 200, True), ("a = " + "[" * 70 + "]" * 70, True), ("a = ]", False)]
 )
 def test_limit_is_not_a_syntax_error(text: str, is_over_limit: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
