@@ -109,18 +109,36 @@ def _may_hide_problems(result: RunResult, base: AutomaticBase) -> bool:
     if not base.applies_rules:
         return False
     edits_module_lock = result.modules is not None and any(path.endswith(MODULE_LOCK) for path in base.edited_paths)
-    return edits_module_lock or result.rules is not None or any(map(_has_other_rules, result.reviews))
+    if edits_module_lock or any(map(_has_other_inputs, result.reviews)):
+        return True
+    has_other_rules = result.rules is not None or any(map(_has_other_rules, result.reviews))
+    return has_other_rules and not _passes_new_rules(result)
+
+
+def _passes_new_rules(result: RunResult) -> bool:
+    """Return whether the comparison of the rules has already passed each root whose rules differ, under its own."""
+    outcomes = () if result.rules is None else result.rules.outcomes
+    if not outcomes or any(outcome.after is not ExitCode.OK for outcome in outcomes):
+        return False
+    passed = {outcome.path for outcome in outcomes}
+    return all(review.lock_file.path in passed for review in result.reviews if _has_other_rules(review))
 
 
 def _has_other_rules(review: Review) -> bool:
     """Return whether the policy, the approvals or the client may give another result without the base."""
     context, rules = review.context, review.context.rules
     has_other_policy = context.proposed_rules is not None or context.hints.base_has_newer_policy
-    has_other_client = any(problem.code is ProblemCode.LOCK_FILE_CLIENT_CHANGED for problem in context.problems)
     has_other_approvals = rules.editable_approvals.records != rules.approvals.records
+    return has_other_policy or has_other_approvals or _has_other_inputs(review)
+
+
+def _has_other_inputs(review: Review) -> bool:
+    """The comparison of the rules does not look for these differences."""
+    context, files = review.context, review.context.rules.approval_files
+    has_other_client = any(problem.code is ProblemCode.LOCK_FILE_CLIENT_CHANGED for problem in context.problems)
     # A bad or revoked signature at the base is no error of the change, so that a repair can be merged.
-    has_bad_signature = any(file.signature and not file.signature.is_accepted for file in rules.approval_files)
-    return has_other_policy or has_other_client or has_other_approvals or has_bad_signature
+    has_bad_signature = any(file.signature and not file.signature.is_accepted for file in files)
+    return has_other_client or has_bad_signature
 
 
 def report_missing_base(result: RunResult, base: AutomaticBase) -> RunResult:
