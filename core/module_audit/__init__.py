@@ -14,9 +14,9 @@ no network. `core/modules/rules` turns the results into findings.
 searches the roots that a run has not selected: for the calls of the entries that a commit changes, and for the copy
 that `--lock` must compare with upstream.
 
-If CI is still to come, `core/commands/hooks/modules_before_ci.py` sorts the hook's findings with the rules in
-`core/modules/rules/before_ci.py`. If an installed copy is bad, it repeats the check without that copy, so that the
-module is read upstream. It then moves the calls that only warn into `RunResult.module_warnings`.
+If an installed copy is bad on a laptop, `evaluate` loads everything again without that copy, so that the module is read
+upstream. If CI is still to come, `core/commands/hooks/modules_before_ci.py` then moves the calls that only warn into
+`RunResult.module_warnings`. `core/modules/rules/before_ci.py` has the rules for both.
 
 `tests/end_to_end/modules/test_one_answer.py` has each caller's answer in each situation, and the reason for every
 difference.

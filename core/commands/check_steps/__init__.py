@@ -1,1 +1,1 @@
-"""The steps that `core/commands/check.py` takes after it has loaded the files. The hooks and the TUI share some."""
+"""The steps of `core/commands/check.py`. Read `plan.py` first, and then `evaluation.py`."""

@@ -20,6 +20,7 @@ from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.source_selection.source_specs import parse_source_spec
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.http.shared_responses import SharedResponses
 from lockwarden.core.values.clients import ClientSettings
 
 REPOSITORY = "runner/example.test/acme/plain"
@@ -36,7 +37,13 @@ def pushed(password_registry: Registry) -> Registry:
 
 
 def run_audits(
-    host: str, credentials: FakeCredentials | None, directory: Path, *, insecure: Sequence[str] = (), times: int = 1
+    host: str,
+    credentials: FakeCredentials | None,
+    directory: Path,
+    *,
+    insecure: Sequence[str] = (),
+    times: int = 1,
+    responses: SharedResponses | None = None,
 ) -> list[Audit]:
     spec = parse_source_spec(f"oci://{host}/{TEMPLATE}", directory=directory)
     options = AuditOptions(sources=(spec,), platforms=ONLY_LINUX, use_cache=False, insecure_hosts=frozenset(insecure))
@@ -45,6 +52,7 @@ def run_audits(
         cache_dir=directory,
         oci_credentials=credentials,
         proxies=getproxies,
+        responses=responses,
         now=lambda: datetime.now(UTC),
     )
     release = ReleasePlan(address=PLAIN, version=VERSION, locked=frozenset())
@@ -78,18 +86,41 @@ def test_missing_credentials_are_reported(pushed: Registry, tmp_path: Path) -> N
     assert [problem.code for problem in result.problems] == ["credentials-required"]
 
 
-def test_audits_in_one_run_share_token(
-    harness: OciHarness, registry: Registry, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_audits_in_one_run_share_token(harness: OciHarness, gate: TokenGate, tmp_path: Path) -> None:
+    credentials = make_credentials()
+    for audit in run_audits(HOST, credentials, tmp_path, times=2):
+        assert audit.source_answers[0].outcome is Outcome.ANSWERED
+    assert len(gate.issued) == 1
+    assert credentials.lookups == [(HOST, REPOSITORY)]
+    assert harness.authorizations_by_host() == {HOST: {basic(), "Bearer token-0"}}
+
+
+@pytest.fixture
+def gate(harness: OciHarness, registry: Registry, monkeypatch: pytest.MonkeyPatch) -> TokenGate:
     repo = MemoryRepository()
     repo.provider()
     repo.push(registry, REPOSITORY)
     guarded = TokenGate(behind=registry.respond, realm=f"https://{HOST}/token")
     harness.server.serve(guarded.respond)
     monkeypatch.setenv("SSL_CERT_FILE", harness.ca_file)
-    credentials = make_credentials()
-    for audit in run_audits(HOST, credentials, tmp_path, times=2):
-        assert audit.source_answers[0].outcome is Outcome.ANSWERED
-    assert len(guarded.issued) == 1
-    assert credentials.lookups == [(HOST, REPOSITORY)]
-    assert harness.authorizations_by_host() == {HOST: {basic(), "Bearer token-0"}}
+    return guarded
+
+
+@pytest.mark.usefixtures("gate")
+def test_second_evaluation_repeats_no_request_and_names_the_same_credentials(harness: OciHarness, tmp_path: Path):
+    responses = SharedResponses()
+    (first,) = run_audits(HOST, make_credentials(), tmp_path, responses=responses)
+    requests = harness.server.journal.requests
+
+    (second,) = run_audits(HOST, make_credentials(), tmp_path, responses=responses)
+    assert harness.server.journal.requests == requests
+    assert second.source_answers[0].package(LINUX).hashes == {zh(LINUX), h1(LINUX)}
+    assert second.source_answers[0].chains == first.source_answers[0].chains
+
+
+@pytest.mark.usefixtures("gate")
+def test_evaluation_without_the_credentials_gets_no_shared_response(tmp_path: Path):
+    responses = SharedResponses()
+    run_audits(HOST, make_credentials(), tmp_path, responses=responses)
+    (anonymous,) = run_audits(HOST, None, tmp_path, responses=responses)
+    assert anonymous.source_answers[0].outcome is Outcome.NO_ANSWER

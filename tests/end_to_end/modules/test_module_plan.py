@@ -1,10 +1,12 @@
 """Which modules a check downloads, and from which hosts, for each option and each kind of base."""
 
+from collections import Counter
+
 import pytest
 from end_to_end.support.modules.module_packages import build_zip
 from end_to_end.support.modules.remote_modules import MODULE_HOST, render_call
 from end_to_end.support.repositories.fix_project import require_widget
-from end_to_end.support.repositories.rule_changes import BACKEND, MAIN, Team
+from end_to_end.support.repositories.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 
 from lockwarden.demo.world import Response
 
@@ -93,3 +95,14 @@ def test_downloads(project, situation, has_module_lock):
 
     expected = {options: downloads[has_module_lock] for options, downloads in TABLE[situation].items()}
     assert {options: list_downloads(options) for options in expected} == expected
+
+
+def test_evaluations_share_their_downloads(project):
+    build_change(project, has_module_lock=False)
+    project.write({POLICY: render_ban("0.9.0")})
+    project.commit()
+    start = len(project.server.journal.requests)
+    project.lockwarden.run("check", "--no-cache", "--fetch-modules", folder=project.directory, **JOB)
+
+    requested = Counter((request.host, request.path) for request in project.server.journal.requests[start:])
+    assert {requested[archive] for archive in ARCHIVES.values()} == {1}
