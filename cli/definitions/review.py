@@ -1,8 +1,13 @@
 """Declarations of the commands that open the TUI."""
 
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
 import click
 
 from lockwarden.cli.definitions.base import Command
+from lockwarden.cli.definitions.branch import BranchCommand, branch_option
 from lockwarden.cli.demo_commands.names import DEMO_COMMANDS
 from lockwarden.cli.shared.options import (
     PATH_TYPE,
@@ -16,8 +21,11 @@ from lockwarden.cli.shared.options import (
     recursive_option,
 )
 
+if TYPE_CHECKING:
+    from lockwarden.core.commands.branch_review.checkout import BranchCheckout
 
-class _Review(Command):
+
+class _Review(BranchCommand):
     """The default command, invoked as `lockwarden [PATH]...`."""
 
     def format_usage(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
@@ -28,6 +36,7 @@ class _Review(Command):
 @click.command("review", cls=_Review, add_help_option=True)
 @lock_file_arguments
 @recursive_option
+@branch_option
 @change_options
 @configuration_options
 @audit_options
@@ -49,6 +58,7 @@ def review_(
     journals: tuple[str, ...],
     read_only: bool,
     in_browser: bool,
+    branch: BranchCheckout | None,
     **raw_options: object,
 ) -> int:
     """Review lock files in the TUI, or print a report if there is no terminal."""
@@ -57,7 +67,13 @@ def review_(
 
     options = build_raw_options(raw_options)
     return run_review(
-        paths, options, recursive=recursive, journals=journals, read_only=read_only, in_browser=in_browser
+        paths,
+        options,
+        recursive=recursive,
+        journals=journals,
+        read_only=read_only,
+        in_browser=in_browser,
+        branch=branch,
     )
 
 

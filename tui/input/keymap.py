@@ -45,6 +45,7 @@ _YIELDING_DEFAULTS: Final = (
     "review.trust",
     "review.approve_package",
     "mirror.save_url",
+    "review.branches",
 )
 """Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [

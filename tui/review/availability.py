@@ -68,6 +68,8 @@ def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
             return "" if any(iter_reviews(view.files)) else _NO_REVIEW
         case "builds":
             return _explain_builds_disabled(view, setup)
+        case "branches" if setup.branches is None:
+            return "the list of branches needs a terminal; restart with `--branch` to review one"
         case "compare_branch":
             return "" if view.unreviewed_branch else "press ⟨base⟩ to choose a revision to compare with"
         case "open_roots" if not view.files.commit.unopened:
@@ -137,6 +139,8 @@ def order_footer(
         "record": state.is_hash_focused and is_enabled("record"),
         "detail": state.is_hash_focused,
         "screen.detail": is_in_tab and state.tab is Tab.DIFF,
+        # Without a change of their own, users come for other people's.
+        "branches": setup.branches is not None and (setup.branch is not None or not view.overview.changed),
         "ask_again": True,
         "builds": is_enabled("builds"),
         "browse": view.upgrade is not None and bool(view.upgrade.release_notes) and not state.is_hash_focused,

@@ -1,0 +1,130 @@
+"""The list of branches that await a review, in real repositories."""
+
+import subprocess
+
+import pytest
+from contract.git.repositories import LOCK, Home, WorkTree, lock_text
+
+from lockwarden.core.commands.branch_review.listing import list_open_branches
+from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.values.errors import InputError
+
+HASH = "zh:" + "a" * 64
+OTHER_HASH = "zh:" + "b" * 64
+
+
+@pytest.fixture
+def work(work: WorkTree) -> WorkTree:
+    work.write(f"dev/{LOCK}", lock_text(HASH))
+    work.write(f"prod/{LOCK}", lock_text(HASH, name="gauge"))
+    work.commit()
+    return work
+
+
+def add_branch(work: WorkTree, name: str, files: dict[str, bytes], start: str = "main") -> None:
+    work.git("switch", "-c", name, start)
+    for path, data in files.items():
+        work.write(path, data)
+    work.commit()
+    work.git("switch", "main")
+
+
+def upgrade(version: str) -> dict[str, bytes]:
+    return {f"dev/{LOCK}": lock_text(HASH, version=version)}
+
+
+def describe(work: WorkTree) -> dict[str, list[str]]:
+    listing = list_open_branches(work.repository().git, SecondReader())
+    return {
+        branch.name: [f"{name} {old} {new}" for name, old, new in branch.changes] + ["unread"] * branch.unread_files
+        for branch in listing.branches
+    }
+
+
+def test_each_unmerged_change_of_a_lock_file_is_listed_once(home: Home, work: WorkTree) -> None:
+    add_branch(work, "upgrade", upgrade("1.1.0"))
+    add_branch(work, "hashes", {f"dev/{LOCK}": lock_text(HASH, OTHER_HASH)})
+    add_branch(work, "new-root", {f"new/{LOCK}": lock_text(HASH)})
+    add_branch(work, "broken", {f"dev/{LOCK}": b"unfinished {"})
+    add_branch(work, "docs", {"README.md": b"text"})
+    add_branch(work, "merged", upgrade("1.2.0"))
+    add_branch(work, "squashed", {f"prod/{LOCK}": lock_text(HASH, name="gauge", version="2.0.0")})
+    work.git("merge", "merged")
+    work.git("merge", "--squash", "squashed")
+    work.commit()
+    clone = home.clone(work.folder, "clone")
+    clone.git("config", "user.name", "Ada Example")
+    clone.git("config", "user.email", "ada@example.test")
+    clone.git("branch", "upgrade", "origin/upgrade")
+    add_branch(clone, "hashes", upgrade("1.3.0"), "origin/hashes")
+
+    assert describe(clone) == {
+        "upgrade": ["acme/widget 1.0.0 1.1.0"],
+        "hashes": ["acme/widget 1.0.0 1.3.0"],
+        "origin/hashes": ["acme/widget 1.0.0 1.0.0"],
+        "origin/new-root": ["acme/widget None 1.0.0"],
+        "origin/broken": ["unread"],
+    }
+
+
+def test_a_branch_shows_only_its_own_upgrades(work: WorkTree) -> None:
+    add_branch(work, "updated", upgrade("1.1.0"))
+    add_branch(work, "tried", upgrade("1.2.0"))
+    work.git("branch", "sandbox", "tried")
+    add_branch(work, "staging", {f"prod/{LOCK}": lock_text(HASH, name="gauge", version="3.0.0")})
+    add_branch(work, "from-staging", upgrade("1.3.0"), "staging")
+    for version in ("2.0.0", "2.1.0"):
+        work.write(f"prod/{LOCK}", lock_text(HASH, name="gauge", version=version))
+        work.commit()
+    work.git("switch", "updated")
+    work.git("merge", "--no-edit", "main")
+
+    assert describe(work) == {
+        "updated": ["acme/widget 1.0.0 1.1.0"],
+        "tried": ["acme/widget 1.0.0 1.2.0"],
+        "from-staging": ["acme/widget 1.0.0 1.3.0"],
+    }
+
+
+def test_an_incomplete_clone_says_what_it_lacks(home: Home, work: WorkTree) -> None:
+    add_branch(work, "upgrade", upgrade("1.1.0"))
+    work.write("README.md", b"text")
+    work.commit()
+    work.git("config", "uploadpack.allowFilter", "true")
+
+    assert describe(home.clone(work.folder, "partial", "--filter=blob:none")) == {"origin/upgrade": ["unread"]}
+    shallow = home.clone(work.folder, "shallow", "--depth=1", "--no-single-branch")
+    assert list_open_branches(shallow.repository().git, SecondReader()).cut_off == 1
+
+
+def test_the_list_needs_a_long_lived_branch(work: WorkTree) -> None:
+    work.git("branch", "-M", "unusual")
+    with pytest.raises(InputError):
+        describe(work)
+
+
+def test_500_branches_take_as_many_processes_as_one(work: WorkTree, monkeypatch: pytest.MonkeyPatch) -> None:
+    started = []
+
+    class CountedProcess(subprocess.Popen):
+        def __init__(self, command: list[str], **options) -> None:
+            started.append(command)
+            super().__init__(command, **options)
+
+    def count_processes(numbers: range) -> int:
+        commands = b""
+        for number in numbers:
+            data = lock_text(HASH, version=f"2.0.{number}")
+            commands += b"commit refs/heads/bot/%d\ncommitter Bot <bot@example.test> 1 +0000\ndata 0\n" % number
+            commands += b"from refs/heads/main\nM 100644 inline dev/%s\ndata %d\n%s\n" % (
+                LOCK.encode(),
+                len(data),
+                data,
+            )
+        work.git("fast-import", "--quiet", stdin=commands)
+        started.clear()
+        assert describe(work) == {f"bot/{index}": [f"acme/widget 1.0.0 2.0.{index}"] for index in range(numbers.stop)}
+        return len(started)
+
+    monkeypatch.setattr(subprocess, "Popen", CountedProcess)
+    assert count_processes(range(1)) == count_processes(range(1, 500))
