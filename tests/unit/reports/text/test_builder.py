@@ -1,10 +1,10 @@
 """The report model, and its agreement across text, Markdown and HTML."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 
 import pytest
-from builders.audits import ADDRESS, LINUX, MIRROR, ORIGIN, audit, make_source_result, origin_with
+from builders.audits import ADDRESS, LINUX, MIRROR, ORIGIN, audit, computed, make_source_result, origin_with
 from builders.review_contexts import make_review_context, side
 from builders.run_results import PATH, locked, make_run_result, review_entries
 from builders.sample_reviews import (
@@ -25,7 +25,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import ComputedLocally, SignedBy
-from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
 from lockwarden.core.reports.markdown.escaping import escape_markdown
 from lockwarden.core.reports.markdown.report import LIMIT, markdown_report
 from lockwarden.core.reports.model.grouping import abbreviate_providers
@@ -37,6 +37,7 @@ from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.reports.text.styling import Line, LineWidth, Page, Style, StyledText, Table, style_for_terminal
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
@@ -110,6 +111,18 @@ def test_mirror_only_result_does_not_claim_the_origin() -> None:
     assert (
         f"confirmed against {ADDRESS.hostname.display}" in build_report(make_run_result(clean_review())).conclusion.text
     )
+
+
+@pytest.mark.parametrize("has_mirror_only_root", [False, True])
+def test_shares_are_named_only_if_the_origin_left_a_confirmed_hash_to_a_mirror(*, has_mirror_only_root: bool) -> None:
+    def build_review(mirrored: Sequence[Hash], *others: SourceResult) -> Review:
+        seen = ((hash_, replace(computed(LINUX), source=MIRROR.id)) for hash_ in mirrored)
+        return review_entries([locked(*GOOD_HASHES)], audit(*others, make_source_result(MIRROR, *seen)))
+
+    reviews = [build_review(GOOD_HASHES[:1], origin())]
+    if has_mirror_only_root:
+        reviews.append(build_review(GOOD_HASHES))
+    assert ("Of these" in build_report(make_run_result(*reviews)).conclusion.text) is has_mirror_only_root
 
 
 def test_diagnostic_quotes_the_source_line() -> None:
