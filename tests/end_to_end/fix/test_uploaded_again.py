@@ -4,8 +4,15 @@ import json
 
 import pytest
 from builders.versioned_releases import PLATFORMS
-from end_to_end.support.registries.incidents import find_named_versions, list_problems
-from end_to_end.support.repositories.fix_project import PLANTED_ZH, Project, list_codes
+from end_to_end.support.registries.incidents import find_named_versions, list_problems, run_after_pin
+from end_to_end.support.repositories.fix_project import (
+    PLANTED_H1,
+    PLANTED_ZH,
+    Project,
+    list_codes,
+    list_commands,
+    list_hints,
+)
 from servers.https import make_world_handler
 
 from lockwarden.demo.world import Response
@@ -36,6 +43,7 @@ def test_stale_registry_is_reported_once_with_one_command(project: Project) -> N
     assert list_codes(output) == ["disowned", STALE]
     assert output.splitlines()[-1].startswith("Failed: 2 errors. ")
     assert f"platforms: {', '.join(sorted(PLATFORMS))}" in output
+    assert len(list_commands(output, "upgrade")) == 1
     assert find_named_versions(output) == {"1.1.0"}
 
     # No finding is lost: the short report names each code, and the others list every finding.
@@ -69,3 +77,33 @@ def test_comparison_shows_the_stale_registry(project: Project) -> None:
     assert f"✗ {STALE} at registry.terraform.io" in project.run("compare-registries", expected=1).out
     (file,) = project.run("compare-registries", "--format=json", expected=1).report["lock_files"]
     assert STALE in {problem["code"] for problem in file["comparisons"][0]["second"]["problems"]}
+
+
+@pytest.mark.parametrize(("others", "offers_accepting"), [(["new"], False), ([], True)])
+def test_accepting_is_offered_only_without_another_version(project: Project, others, offers_accepting: bool) -> None:
+    project.publish("darwin replaced", *others)
+    hints = " ".join(list_hints(project.check(expected=1).out))
+    assert ("To accept" in hints) is offers_accepting
+    assert "deny {" in hints
+
+
+def test_relocked_release_keeps_its_error_and_names_another_version(project: Project) -> None:
+    project.publish("all replaced", "new")
+    project.commit()
+    project.lock_file.write_text(project.render("all replaced"))
+    output = project.check(BASE, expected=1).out
+    assert set(list_codes(output)) == {SWAPPED}
+
+    (command,) = list_commands(output, "upgrade")
+    run_after_pin(project, *command)
+    assert project.lock_file.read_text() == project.render("new")
+    project.check(BASE)
+
+
+def test_swap_of_an_intact_release_names_no_other_version(project: Project) -> None:
+    project.publish("old", "new")
+    project.commit()
+    project.lock_file.write_text(project.render("old", PLANTED_H1, platforms=[]))
+    output = project.check(BASE, expected=1).out
+    assert SWAPPED in list_codes(output)
+    assert not find_named_versions(output)
