@@ -16,7 +16,7 @@ def find_unofficial_signers(audit: Audit) -> frozenset[str]:
     if official is None or audit.origin is None:
         return frozenset()
     documents = signers_by_document(audit.origin).values()
-    return frozenset(signer for signers in documents if not official.fingerprints & signers for signer in signers)
+    return frozenset(signer for signers in documents if official.fingerprint not in signers for signer in signers)
 
 
 def check_official_signer(audit: Audit, policy: Policy) -> Iterator[Problem]:

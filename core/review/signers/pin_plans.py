@@ -102,7 +102,7 @@ def _advise(
         return MergeAdvice.NONE if fingerprint in pins else MergeAdvice.FIRST
 
     official = find_official_key(address)
-    is_official = official is not None and fingerprint in official.fingerprints
+    is_official = official is not None and fingerprint == official.fingerprint
     at_base = (audit for entry, audit, is_at_base in releases if is_at_base and is_intact(entry, audit, context))
     is_accepted = any(fingerprint in list_signers(audit) for audit in at_base)
     if is_official or is_accepted or can_pin_with_change(address, base_policy):

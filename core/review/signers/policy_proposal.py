@@ -111,7 +111,7 @@ def _unpin_unofficial(entries: Iterable[EntrySigners], audits: Iterable[Audit]) 
             # A pin applies to every version, so pinning the official key here would fail the other release.
             result.append(replace(entry, signers=frozenset(), no_pin_reason=reasons[address]))
         else:
-            result.append(replace(entry, signers=entry.signers & official.fingerprints))
+            result.append(replace(entry, signers=entry.signers & {official.fingerprint}))
     return result
 
 
@@ -143,9 +143,7 @@ def _render_key_blocks(
             settings += [("owner", escape_controls(owner)[:MAX_OWNER_LENGTH])] if owner else []
         mixed = {_get_namespace(entry.entry.address) for entry in entries if fingerprint not in entry.signers}
         # A wildcard would also trust this key for the providers that must be signed by the official key.
-        mixed |= {
-            namespace for namespace, official in OFFICIAL_KEYS.items() if fingerprint not in official.fingerprints
-        }
+        mixed |= {namespace for namespace, official in OFFICIAL_KEYS.items() if fingerprint != official.fingerprint}
         patterns = _build_patterns((entry.entry.address for entry in signed), mixed)
         settings.append(("providers", patterns))
         yield patterns, _render_comment(comments) + format_hcl_block(SIGNING_KEY, fingerprint, settings)
