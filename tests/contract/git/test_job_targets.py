@@ -361,6 +361,12 @@ class TestUnnamedTarget:
         assert "--base refs/remotes/origin/develop" in choose(work, **CIRCLECI).remedy
         assert "--base refs/remotes/origin/live" in choose(work, **GITLAB_PUSH, CI_DEFAULT_BRANCH="live").remedy
 
+    def test_hint_prefers_a_branch_that_exists(self, home, server):
+        server.git("branch", "--move", "main", "trunk")
+        work = clone(home, server, "--branch=topic")
+        work.git("remote", "set-head", "origin", "--delete")
+        assert "--base refs/remotes/origin/trunk" in choose(work, **CIRCLECI).remedy
+
     def test_other_branches_and_pipelines_are_exempt(self, home, server):
         work = clone(home, server, "--branch=topic")
         for variables in (

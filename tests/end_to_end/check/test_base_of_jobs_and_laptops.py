@@ -98,3 +98,17 @@ def test_hint_of_a_job_that_names_no_target_works_at_once(team: Team, tmp_path: 
     check(team, clone, *without_base, expected=0, **CIRCLECI)
     git(clone, *fetch[1:])
     check(team, clone, *with_base, expected=1, **CIRCLECI)
+
+
+def test_any_other_job_says_that_it_compared_nothing(team: Team) -> None:
+    def says_so(*options: str, **variables: str) -> bool:
+        out = check(team, team.project.directory, *options, expected=0, **variables).out
+        return "no change was compared" in out.splitlines()[-1].lower()
+
+    assert says_so(CI="true")
+    assert says_so("--affected-only", CI="true")
+    assert not says_so()
+    assert not says_so(f"--base={MAIN}", CI="true")
+    assert not says_so(CI="true", GITHUB_BASE_REF="main")
+    team.project.write({"plan.txt": "An earlier step has written this file."})
+    assert says_so(CI="true")
