@@ -32,10 +32,12 @@ def resolve(project: Project, *arguments: str, expected: int = 0) -> set[str]:
     ("ours", "theirs", "codes"),
     [("new", "newest", set()), ("new", ROTATED, {"change-new-signer"}), (ROTATED, "new", {"change-new-signer"})],
 )
-def test_another_signer_is_a_warning(project: Project, ours: str, theirs: str, codes: set[str]) -> None:
+def test_chosen_version_with_another_signer_is_a_warning(
+    project: Project, ours: str, theirs: str, codes: set[str]
+) -> None:
     project.publish(ours, theirs)
     start_merge(project, base={}, ours={LOCK_FILE: project.render(ours)}, theirs={LOCK_FILE: project.render(theirs)})
-    assert resolve(project) == codes
+    assert resolve(project, "--take=higher") == codes
     assert project.lock_file.read_text() == project.render("newest")
 
 

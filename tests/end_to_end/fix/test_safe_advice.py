@@ -242,11 +242,12 @@ class TestLeavingAReplacedRelease:
         hints = [hint for hint in list_hints(project.check(expected=1).out) if list_commands(hint, "upgrade|fix")]
         assert {"confirm" in hint for hint in hints} == {True}
 
-    def test_resolve_warns_about_the_signer(self, project: Project) -> None:
+    def test_resolve_leaves_the_signer_to_the_user(self, project: Project) -> None:
         project.publish("taken over", "new, other key")
         sides = (project.render(name).removeprefix(render_header()) for name in ("old", "new, other key"))
         project.write({LOCK_FILE: render_header() + conflict_markers(*sides)})
-        assert "change-new-signer" in list_codes(project.run("resolve", "--platform=auto").out)
+        assert "fix-refused" in list_codes(project.run("resolve", "--platform=auto", expected=1).out)
+        assert "change-new-signer" in list_codes(project.run("resolve", "--platform=auto", "--take=higher").out)
 
     def test_older_version_by_the_same_stranger_is_not_said_to_need_no_key(self, project: Project) -> None:
         project.publish("taken over", "new, other key", "newest")

@@ -23,7 +23,7 @@ class Situation:
     code: str | None
     """The finding that decides the exit code."""
     resolve: tuple[int, str | None] | None
-    """`resolve` compares only the two committed sides, so it warns at most, unless a pin decides."""
+    """With `--take`, `resolve` warns at most, unless a pin decides."""
     deleted: list[str] = field(default_factory=list)
     down: list[str] = field(default_factory=list)
     pins: list[str] = field(default_factory=list)

@@ -209,7 +209,8 @@ class TestVersions:
         assert "theirs" in caught.value.hint
 
     def test_other_versions_hashes_are_omitted_as_expected(self) -> None:
-        (provider,) = make_resolution(conflict(self.OURS, self.THEIRS), OLD_AUDIT, NEXT_AUDIT).providers
+        text, choices = conflict(self.OURS, self.THEIRS), parse_merge_choices(["higher"])
+        (provider,) = make_resolution(text, OLD_AUDIT, NEXT_AUDIT, choices=choices).providers
         assert provider.entry is not None
         assert (provider.entry.hash_set, provider.entry.constraints) == (frozenset(AMD), "~> 1.3")
         assert {omission.row.hash for omission in provider.omitted} == {OLD, h1("older")}

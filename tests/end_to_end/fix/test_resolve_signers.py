@@ -1,0 +1,129 @@
+"""`resolve` does not choose a release that has a new signer, unless someone has decided on it."""
+
+import re
+import subprocess
+
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.support.mirrors.mirror_settings import TRUSTED_MIRROR
+from end_to_end.support.registries.incidents import POLICY, pin, publish_without_files
+from end_to_end.support.repositories.fix_project import (
+    MIRROR_URL,
+    Project,
+    drop_zh,
+    list_codes,
+    list_commands,
+    require_widget,
+)
+from end_to_end.support.repositories.project_merges import start_merge
+from fakes.git_commands import git
+from servers.https import make_world_handler
+
+from lockwarden.demo.world import Response
+
+KNOWN, ROTATED = "new", "newest, other key"
+IGNORE = 'ignore {\ncodes = ["change-new-signer"]\nreason = "A new key for each release"\n}\n'
+
+
+def merge_rotation(project: Project, *, is_ours: bool = False, files: dict[str, str] | None = None) -> None:
+    """Both sides have upgraded. The side with the higher version and its new signer also brings `files`."""
+    project.publish("old", KNOWN, ROTATED)
+    sides = {LOCK_FILE: project.render(KNOWN)}, {LOCK_FILE: project.render(ROTATED), **(files or {})}
+    start_merge(project, base={LOCK_FILE: project.render("old")}, ours=sides[is_ours], theirs=sides[not is_ours])
+
+
+def resolve(project: Project, expected: int) -> str:
+    before = project.lock_file.read_text()
+    output = project.run("resolve", "--write", "--platform=auto", expected=expected).out
+    assert (project.lock_file.read_text() == before) is bool(expected)
+    return output
+
+
+def push(project: Project, side: str, branch: str) -> None:
+    git(project.directory, "update-ref", f"refs/remotes/origin/{branch}", side)
+
+
+@pytest.mark.parametrize("is_ours", [False, True])
+def test_refusal_offers_both_versions(project: Project, is_ours: bool) -> None:
+    merge_rotation(project, is_ours=is_ours)
+    conflict, output = project.lock_file.read_text(), resolve(project, expected=1)
+    assert list_codes(output) == ["fix-refused"]
+    for command, release in zip(list_commands(output, "resolve"), (KNOWN, ROTATED), strict=True):
+        project.lock_file.write_text(conflict)
+        project.run(*command)
+        assert project.lock_file.read_text() == project.render(release)
+
+
+def test_rebase_refuses_the_branchs_own_release(project: Project) -> None:
+    merge_rotation(project, is_ours=True)
+    push(project, "theirs", "main")
+    git(project.directory, "merge", "--abort")
+    with pytest.raises(subprocess.CalledProcessError):
+        git(project.directory, "rebase", "origin/main")
+    resolve(project, expected=1)
+
+
+@pytest.mark.parametrize("decision", ["pin", "ignore", "constraint"])
+def test_merged_decision_accepts_the_signer(project: Project, decision: str) -> None:
+    files = {
+        "pin": {POLICY: pin(project.releases[ROTATED])},
+        "ignore": {POLICY: IGNORE},
+        "constraint": {"main.tf": require_widget("2.0.0")},
+    }
+    merge_rotation(project, files=files[decision])
+    resolve(project, expected=0)
+    assert 'version = "2.0.0"' in " ".join(project.lock_file.read_text().split())
+
+
+@pytest.mark.parametrize(("side", "branch"), [("theirs", "main"), ("ours", "main"), ("theirs", "release/2")])
+def test_long_lived_branch_has_reviewed_its_release(project: Project, side: str, branch: str) -> None:
+    merge_rotation(project, is_ours=side == "ours")
+    push(project, side, branch)
+    git(project.directory, "update-ref", "-d", "refs/heads/theirs")
+    assert list_codes(resolve(project, expected=0)) == ["change-new-signer"]
+    assert project.lock_file.read_text() == project.render(ROTATED)
+
+
+@pytest.mark.parametrize("branch", ["topic", "sandbox"])
+def test_pushed_topic_branch_has_had_no_review(project: Project, branch: str) -> None:
+    merge_rotation(project)
+    push(project, "theirs", branch)
+    resolve(project, expected=1)
+
+
+def test_environment_branch_outside_the_merge_does_not_count(project: Project) -> None:
+    merge_rotation(project)
+    later = git(project.directory, "commit-tree", "-p", "theirs", "-m", "Try it", "theirs^{tree}").strip()
+    push(project, later, "sandbox")
+    resolve(project, expected=1)
+
+
+def test_branch_does_not_vouch_for_a_replaced_release(project: Project) -> None:
+    merge_rotation(project)
+    directory, conflict = project.directory, project.lock_file.read_text()
+    # Main locks the same version, but from checksums that the registry no longer has.
+    project.lock_file.write_text(re.sub(r"zh:\w+", f"zh:{'f' * 64}", project.render(ROTATED), count=1))
+    blob = git(directory, "hash-object", "-w", LOCK_FILE).strip()
+    project.lock_file.write_text(conflict)
+    listing = f"100644 blob {blob}\t{LOCK_FILE}\n"
+    tree = subprocess.run(["git", "mktree"], cwd=directory, input=listing, text=True, capture_output=True, check=True)
+    push(project, git(directory, "commit-tree", "-m", "Upgrade", tree.stdout.strip()).strip(), "main")
+    resolve(project, expected=1)
+
+
+def test_failed_request_does_not_hide_the_new_signer(project: Project) -> None:
+    merge_rotation(project)
+    publish_without_files(project, [KNOWN, ROTATED], [KNOWN], status=503)
+    assert "fix-incomplete" in list_codes(resolve(project, expected=3))
+
+
+def test_mirror_that_confirms_the_discarded_hashes_does_not_hide_the_new_signer(project: Project) -> None:
+    project.publish(KNOWN, ROTATED)
+    sides = [{LOCK_FILE: drop_zh(project.render(name))} for name in (KNOWN, ROTATED)]
+    start_merge(project, base={POLICY: TRUSTED_MIRROR}, ours=sides[0], theirs=sides[1])
+    world, known = project.publish(KNOWN, ROTATED, mirrored=[KNOWN, ROTATED]), project.releases[KNOWN]
+    project.server.serve(
+        make_world_handler(world.with_responses(known.host, {known.signature_path: Response.from_status(503)}))
+    )
+    output = project.run("resolve", "--platform=auto", f"--source={MIRROR_URL}", "--with-origin", expected=3).out
+    assert "fix-incomplete" in list_codes(output)
