@@ -7,7 +7,8 @@ import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from lockwarden.core.git.branches import Branch, has_long_lived_name
+from lockwarden.core.git.branch_names import has_long_lived_name
+from lockwarden.core.git.branches import Branch
 from lockwarden.core.git.errors import build_git_error
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.process import GitOutput, build_limit_error, decode_stderr
@@ -64,9 +65,12 @@ def list_branch_tips(git: Git) -> list[BranchTip]:
 def select_topic_branches(tips: Iterable[BranchTip], long_lived: Collection[Branch]) -> list[BranchTip]:
     """Leave out the long-lived branches, and each further copy of a branch that has the same commit."""
     long_lived_names = {branch.short_name for branch in long_lived}
+    long_lived_refs = {branch.ref for branch in long_lived}
     distinct: dict[tuple[str, str], BranchTip] = {}
     for tip in tips:
-        if tip.short_name not in long_lived_names and not has_long_lived_name(tip.short_name):
+        # The `main` of a contributor's fork is a change like any other.
+        has_such_name = tip.short_name in long_lived_names or has_long_lived_name(tip.short_name)
+        if tip.ref not in long_lived_refs and not (tip.is_local and has_such_name):
             distinct.setdefault((tip.short_name, tip.id), tip)
     return list(distinct.values())
 

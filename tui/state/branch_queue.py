@@ -63,6 +63,10 @@ class BranchQueue:
     """What to show once the current app has quit. None ends the session."""
     starts_with_list: bool = False
 
+    def take_request(self) -> ListedBranch | Destination | None:
+        request, self.request = self.request, None
+        return request
+
     def find_verdict(self, branch: ListedBranch, listing: BranchListing) -> BranchVerdict | None:
         """A verdict is forgotten when the branch or its base moves, because the rules come from the base's tip."""
         verdict = self.verdicts.get(branch.commit)

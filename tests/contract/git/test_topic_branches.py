@@ -57,8 +57,11 @@ def test_each_unmerged_change_of_a_lock_file_is_listed_once(home: Home, work: Wo
     clone.git("config", "user.email", "ada@example.test")
     clone.git("branch", "upgrade", "origin/upgrade")
     add_branch(clone, "hashes", upgrade("1.3.0"), "origin/hashes")
+    add_branch(clone, "staging", upgrade("1.4.0"))
+    clone.git("update-ref", "refs/remotes/fork/main", "staging")
 
     assert describe(clone) == {
+        "fork/main": ["acme/widget 1.2.0 1.4.0"],
         "upgrade": ["acme/widget 1.0.0 1.1.0"],
         "hashes": ["acme/widget 1.0.0 1.3.0"],
         "origin/hashes": ["acme/widget 1.0.0 1.0.0"],
