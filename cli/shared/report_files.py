@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterable
 from pathlib import Path
+from typing import Final
 
 from msgspec import Struct
 
@@ -10,6 +11,9 @@ from lockwarden.core.reports.model.limits import MAX_JSON_SIZE
 from lockwarden.core.system.output_files import write_output_file
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
+
+_PIECE_LENGTH: Final = 1024 * 1024
+"""A report can have 50 MB, so it is not encoded all at once."""
 
 
 class ReportFile(Struct, frozen=True):
@@ -20,9 +24,9 @@ class ReportFile(Struct, frozen=True):
 
     def write(self, report: str) -> None:
         """Write the report. Raises SaveError."""
-        write_output_file(
-            self.path, report.encode("utf-8", "backslashreplace"), description=f"the {self.output_format} report"
-        )
+        pieces = (report[start : start + _PIECE_LENGTH] for start in range(0, len(report), _PIECE_LENGTH))
+        data = (piece.encode("utf-8", "backslashreplace") for piece in pieces)
+        write_output_file(self.path, data, description=f"the {self.output_format} report")
 
 
 def parse_report_option(text: str, formats: Collection[str]) -> ReportFile:

@@ -1,10 +1,12 @@
-"""A large JSON report is indented in pieces."""
+"""A large JSON report is indented and written in pieces."""
 
 import json
 import tracemalloc
+from pathlib import Path
 
 import pytest
 
+from lockwarden.cli.shared.report_files import ReportFile
 from lockwarden.core.reports.model import json_text
 from lockwarden.core.reports.model.json_text import format_json
 
@@ -27,3 +29,15 @@ def test_indented_text_is_not_copied() -> None:
     finally:
         tracemalloc.stop()
     assert peak < 1.7 * len(text)
+
+
+def test_report_file_is_written_without_a_copy(tmp_path: Path) -> None:
+    text = "0123456789\n" * 1_000_000
+    tracemalloc.start()
+    try:
+        ReportFile("json", tmp_path / "report.json").write(text)
+        peak = tracemalloc.get_traced_memory()[1]
+    finally:
+        tracemalloc.stop()
+    assert peak < len(text) / 2
+    assert (tmp_path / "report.json").read_bytes() == text.encode()
