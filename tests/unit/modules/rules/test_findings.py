@@ -350,11 +350,12 @@ def test_added_entry_is_unchecked_until_it_is_compared_with_the_bases_ranges() -
     ]
 
 
-def test_relock_under_another_range_names_the_bases_range() -> None:
-    change = make_change(LockChangeKind.RELOCKED, replace(LOCKED, version="~> 1.0"), OTHER)
+@table(("fields", "mention"), [({"version": "~> 1.0"}, "~> 1.0"), ({"source": "S"}, "`source`")])
+def test_relock_under_another_spelling_says_what_the_base_has(fields, mention) -> None:
+    change = make_change(LockChangeKind.RELOCKED, replace(LOCKED, **fields), OTHER)
     (finding,) = collect_module_findings(replace(PLAIN, lock_change=change, resolution=MOVED))
     assert finding.code == "module-relocked"
-    assert "~> 1.0" in finding.message
+    assert mention in finding.message
 
 
 def test_call_of_a_retired_entry_is_not_locked() -> None:
