@@ -83,6 +83,16 @@ def test_merge_is_named_only_if_neither_side_had_the_hash(work: WorkTree, is_pla
     assert blame(work) == (merge if is_planted_in_merge else side)
 
 
+@pytest.mark.parametrize("is_move", [True, False])
+def test_deleted_file_explains_a_hash_only_in_a_new_one(work: WorkTree, is_move: bool) -> None:
+    if not is_move:
+        lock(work, GOOD)
+    planted = lock(work, GOOD, BAD, path=f"old/{LOCK}")
+    work.git("rm", "-r", "old")
+    last = lock(work, OTHER, BAD)
+    assert blame(work) == (planted if is_move else last)
+
+
 def test_moved_roots_keep_their_own_history(work: WorkTree) -> None:
     planted = {root: lock(work, GOOD, BAD, path=f"{root}/{LOCK}") for root in ("dev", "prod")}
     (work.folder / "envs").mkdir()

@@ -213,3 +213,17 @@ def test_removal_only_warns_if_its_declaration_went_and_the_calls_are_unchanged(
     assert problem.code is code
     if required is PARTLY_READ and "by_other_client" not in arguments:
         assert "HTTP 401" in problem.message
+
+
+def test_history_is_read_only_up_to_the_last_declaration() -> None:
+    history = iter([UNDECLARED, DECLARED, OTHER_CALL])
+    assert find_formerly_declared([ADDRESS], PARTLY_READ, history) == {ADDRESS}
+    assert list(history) == [OTHER_CALL]
+
+
+@table("is_history_cut", [True, False])
+def test_only_a_shallow_clone_is_told_to_fetch(is_history_cut: bool) -> None:
+    (problem,) = check_removed_entries(
+        [entry(zh("a"))], EMPTY, PARTLY_READ, base="main", had_configuration=True, is_history_cut=is_history_cut
+    )
+    assert ("git fetch --unshallow" in problem.hint) is is_history_cut
