@@ -94,7 +94,8 @@ def test_path_variable_leads_to_the_module(tmp_path: Path, files: dict[str, str]
 
 
 def test_download_path_is_unknown(tmp_path: Path) -> None:
-    assert not inspect(tmp_path, {UNIT: unit("path.download")}, "live/app").is_complete
+    files = {UNIT: unit("dirname(path.download)"), MAIN: PROVIDERS % "1.0.0"}
+    assert not inspect(tmp_path, files, "live/app").is_complete
 
 
 @pytest.mark.parametrize(("commands", "runs_early"), [("commands.accept_input", True), ("commands.accept_vars", False)])
