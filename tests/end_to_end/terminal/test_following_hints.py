@@ -32,6 +32,7 @@ from lockwarden.core.values.remedies import (
     DenyVersion,
     DropLeftovers,
     FillMirror,
+    InvestigateMirror,
     KeepUnservedBuild,
     LeaveRelease,
     LockVersion,
@@ -212,6 +213,18 @@ def mismatch_that_is_not_locked(project: Project) -> None:
 
     repository.open(scenario, source=(MIRROR_URL,))
     assert read_approved(project) == {rebuilt.h1, rebuilt.zh}
+
+
+@covers(InvestigateMirror)
+def package_that_init_would_refuse(project: Project) -> None:
+    repository = open_repository(project, "old", mirrored=["linux replaced"], pinned="old")
+
+    async def scenario(d: Driver) -> None:
+        await d.press("i")
+        await follow(d, "see how the package differs")
+        await d.until_shown("another executable")
+
+    repository.open(scenario, source=(MIRROR_URL, "direct"))
 
 
 @covers(PinKey, "pin")

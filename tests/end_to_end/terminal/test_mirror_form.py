@@ -91,6 +91,10 @@ def test_accepting_only_the_build_takes_two_changes_that_pass(mirror):
     assert not any(hash_ in text for hash_ in published[LINUX].hashes)
     assert all(hash_ in text for hash_ in published[DARWIN].hashes)
 
+    git(directory, "add", ".lockwarden", POLICY)
+    git(directory, "commit", "--message", "Approve the build")
+    mirror.run("check", "--base", "HEAD", expected=0)
+
 
 def test_form_shows_no_single_hash_for_several_packages(mirror):
     mirror.patch(DARWIN)

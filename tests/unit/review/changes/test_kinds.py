@@ -16,12 +16,13 @@ from builders.audits import (
     zh,
 )
 from builders.policies import base, requirement
-from builders.review_contexts import build_context
+from builders.review_contexts import approval, build_context, make_review_context
 from builders.review_errors import find_top_error
 from builders.reviews import entry, entry_text, lock_file, review
 from builders.tables import table
 from msgspec.structs import replace
 
+from lockwarden.core.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy
@@ -208,6 +209,17 @@ class TestProtection:
             K.PROTECTION_REMOVED,
             "warning",
         )
+
+    @pytest.mark.parametrize(
+        ("verdict", "severity"), [("different", Severity.WARNING), ("repackaged", Severity.ERROR), ("", Severity.ERROR)]
+    )
+    def test_only_an_approved_patch_may_replace_the_last_zh(self, verdict: str, severity: Severity) -> None:
+        records = [replace(approval(PLANTED_H1), verdict=ApprovalVerdict.parse(verdict))] if verdict else []
+        context = make_review_context(base(lock_file(entry_text(LINUX_H1, LINUX_ZH))), approvals=records)
+        after = lock_file(entry_text(PLANTED_H1))
+        result = Review.start(after, settings=ClientSettings(), platforms=[], context=context).with_audit(BOTH)
+        severities = {item.severity for item in result.providers[0].changes if item.kind is K.PROTECTION_REMOVED}
+        assert severities == {severity, Severity.WARNING}
 
     def test_upgrade_with_only_malformed_zh_is_an_error(self) -> None:
         assert list_kinds(entry(LINUX_H1, LINUX_ZH, version="1.2.2"), entry(LINUX_H1, MALFORMED))[0] == (
