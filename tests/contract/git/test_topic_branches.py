@@ -47,6 +47,7 @@ def test_each_unmerged_change_of_a_lock_file_is_listed_once(home: Home, work: Wo
     add_branch(work, "new-root", {f"new/{LOCK}": lock_text(HASH)})
     add_branch(work, "broken", {f"dev/{LOCK}": b"unfinished {"})
     add_branch(work, "docs", {"README.md": b"text"})
+    add_branch(work, "release/1.0", upgrade("1.0.1"))
     add_branch(work, "merged", upgrade("1.2.0"))
     add_branch(work, "squashed", {f"prod/{LOCK}": lock_text(HASH, name="gauge", version="2.0.0")})
     work.git("merge", "merged")
