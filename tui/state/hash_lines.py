@@ -67,7 +67,8 @@ def build_hash_lines(
 ) -> tuple[HashLine, ...]:
     listed_schemes = collect_listed_schemes(provider.rows)
     mismatched = find_mismatched_hashes(provider, review.context)
-    has_older_hashes = any(row.locked and row.moved is None for row in provider.rows)
+    # Two versions often have the same manifest.
+    has_older_hashes = any(row.locked and row.moved is None and row.platforms for row in provider.rows)
     return tuple(
         HashLine(
             key=key,
