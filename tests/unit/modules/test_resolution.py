@@ -228,3 +228,9 @@ def test_unsupported_source_is_unresolved_with_reason(text: str, reason: str) ->
 
 def test_page_request_with_password_is_rejected() -> None:
     assert isinstance(build_page_request(remote("https://ada:s3cret@example.test/vpc"), "x"), Unresolved)
+
+
+def test_line_separator_in_a_tag_cannot_replace_another_tag() -> None:
+    real, other = "a" * 40, "b" * 40
+    listing = f"{real}\trefs/tags/v1\n{other}\trefs/tags/v1\u2028\n".encode()
+    assert find_ref_commit(listing, "v1") == find_ref_commit(listing.partition(b"\n")[0], "v1")
