@@ -1,8 +1,7 @@
 """The `--report FORMAT:FILE` option."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
-from typing import Final
 
 from msgspec import Struct
 
@@ -12,9 +11,6 @@ from lockwarden.core.system.output_files import write_output_file
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
 
-_PIECE_LENGTH: Final = 1024 * 1024
-"""A report can have 50 MB, so it is not encoded all at once."""
-
 
 class ReportFile(Struct, frozen=True):
     """A report to write in addition to the one on stdout."""
@@ -22,9 +18,9 @@ class ReportFile(Struct, frozen=True):
     output_format: str
     path: Path
 
-    def write(self, report: str) -> None:
-        """Write the report. Raises SaveError."""
-        pieces = (report[start : start + _PIECE_LENGTH] for start in range(0, len(report), _PIECE_LENGTH))
+    def write(self, report: str | Iterator[str]) -> None:
+        """Write the report, or its pieces. Raises SaveError."""
+        pieces = [report] if isinstance(report, str) else report
         data = (piece.encode("utf-8", "backslashreplace") for piece in pieces)
         write_output_file(self.path, data, description=f"the {self.output_format} report")
 

@@ -4,7 +4,7 @@ import io
 import json
 import re
 from collections.abc import Iterator
-from itertools import batched
+from itertools import batched, chain
 from typing import Any, Final
 
 import msgspec
@@ -15,7 +15,7 @@ Json = dict[str, Any]
 _ENCODER: Final = msgspec.json.Encoder(enc_hook=encode_hint)
 _NOT_ASCII: Final = re.compile(rb"[\x80-\xff]+")
 MAX_PIECE_BYTES: Final = 16 * 1024
-_PIECES_PER_STEP: Final = 512
+_PIECES_PER_STEP: Final = 64
 _CLOSING: Final = {"[": "]", "{": "}"}
 
 
@@ -29,22 +29,34 @@ def format_json(document: object) -> str:
     The output is printable ASCII, so untrusted text cannot control a terminal (`json` alone leaves DEL unescaped). It
     cannot contain CI log commands either: `##` is escaped, and string content never starts a line.
     """
-    try:
-        compact = _ENCODER.encode(document)
-    except UnicodeEncodeError:  # msgspec rejects lone surrogates, which the much slower `json` can escape
-        indented = io.StringIO()
-        json.dump(msgspec.to_builtins(document, enc_hook=encode_hint), indented, indent=2, ensure_ascii=True)
-        return indented.getvalue().replace("\x7f", "\\u007f").replace("##", "#\\u0023") + "\n"
+    return "".join(iter(JsonText(document)))  # Without `iter`, `join` would ask for the length.
 
-    if len(compact) <= MAX_PIECE_BYTES:
-        return _indent(compact) + "\n"
 
-    # A report can have 50 MB. CPython extends this string in place, whereas `join` or `decode` needs a second copy.
-    text = ""
-    for pieces in batched(_iter_pieces(msgspec.Raw(compact), "\n"), _PIECES_PER_STEP, strict=False):
-        text += "".join(pieces)
-    text += "\n"
-    return text
+class JsonText:
+    """The text of `format_json`, in pieces. A report can have 50 MB, so it is indented only while it is written."""
+
+    def __init__(self, document: object) -> None:
+        self._content: bytes | str
+        """Compact JSON, or the finished text."""
+        try:
+            self._content = _ENCODER.encode(document)
+        except UnicodeEncodeError:  # msgspec rejects lone surrogates, which the much slower `json` can escape
+            indented = io.StringIO()
+            json.dump(msgspec.to_builtins(document, enc_hook=encode_hint), indented, indent=2, ensure_ascii=True)
+            self._content = indented.getvalue().replace("\x7f", "\\u007f").replace("##", "#\\u0023") + "\n"
+
+    def __iter__(self) -> Iterator[str]:
+        if isinstance(self._content, str):
+            yield self._content
+        elif len(self._content) <= MAX_PIECE_BYTES:
+            yield _indent(self._content) + "\n"
+        else:
+            pieces = chain(_iter_pieces(msgspec.Raw(self._content), "\n"), ["\n"])
+            yield from map("".join, batched(pieces, _PIECES_PER_STEP, strict=False))
+
+    def __len__(self) -> int:
+        """Return the number of characters."""
+        return sum(len(piece) for piece in self)
 
 
 def _iter_pieces(value: msgspec.Raw, newline: str) -> Iterator[str]:

@@ -1,7 +1,7 @@
 """Limit report sizes so that hostile input cannot flood them. Omissions are always counted."""
 
 import json
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence, Sized
 from typing import Final
 
 from msgspec import to_builtins
@@ -88,7 +88,9 @@ class BudgetAllocator:
         self._providers -= 1
 
 
-def fit_json(render: Callable[[int], tuple[str, int]], limit: int, on_omitted: Callable[[int], None] | None) -> str:
+def fit_json[Text: Sized](
+    render: Callable[[int], tuple[Text, int]], limit: int, on_omitted: Callable[[int], None] | None
+) -> Text:
     """Return the complete report if it fits in `limit` bytes, or else a truncated one.
 
     `render` takes a byte budget for the items that may be omitted, and returns the text and the number omitted.
