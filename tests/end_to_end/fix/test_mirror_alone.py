@@ -347,7 +347,7 @@ def test_only_a_publishers_package_is_copied_again(company: Company, rules: str,
         version = NEW
         company.mirrored[PATCHED, NEW] = dict(company.public[PATCHED, NEW].packages)
         company.serve()
-        company.run_text("upgrade", "--all", "dev")
+        company.run_text("upgrade", f"{PATCHED}={NEW}", "dev")
         company.merge()
     del company.mirrored[PATCHED, version][LINUX]
     company.serve()

@@ -72,7 +72,7 @@ def upgraded(company: Company, bundle: Path, tmp_path: Path) -> Pipeline:
     """A branch that moves one root to the publisher's next release, with its bundle."""
     pipeline = start(company, bundle, tmp_path, PATCHED)
     pipeline.publish_unpatched(NEW)
-    company.run_text("upgrade", "--all", "dev")
+    company.run_text("upgrade", f"{PATCHED}={NEW}", "dev")
     assert "not-in-evidence" in pipeline.check(3)
     pipeline.commit_bundle()
     return pipeline
