@@ -41,6 +41,10 @@ def build_pull_scope(path: str) -> str:
     return f"repository:{path}:pull"
 
 
+class _SharedTokens(dict[tuple[str, str], tuple[str, float]]):
+    """The tokens of a command's audits with the times at which they expire, by the request's URL and login."""
+
+
 @dataclass(kw_only=True)
 class RepositoryAuth:
     """Authentication state shared by all requests to one repository."""
@@ -170,16 +174,32 @@ class RepositoryAuth:
         if login is not None:
             self._register_secrets(build_basic_authorization(login))
             self._tried_from = login.origin
-        # A further token replaces one that has expired or was rejected.
-        is_first, self._has_requested_token = not self._has_requested_token, True
         try:
-            token = await fetch_token(self.http, request, login, stage=stage, reuse=is_first)
+            token = await self._reuse_or_fetch_token(request, login, stage)
         except SourceError as error:
             if self._withheld_from and error.code == ProblemCode.CREDENTIALS_REQUIRED:
                 raise self._make_withheld_error(str(error), stage) from error
             raise
         if login is not None:
             self._sent_from = login.origin
+        return token
+
+    async def _reuse_or_fetch_token(
+        self, request: TokenRequest, login: OciCredential | None, stage: Stage
+    ) -> BearerToken:
+        """An earlier audit's token lets its responses answer this audit too. Its lifetime does not start again."""
+        responses = self.http.responses
+        shared = _SharedTokens() if responses is None else responses.get_store(_SharedTokens)
+        key = request.url, "" if login is None else build_basic_authorization(login)
+        # A further token replaces one that has expired or was rejected.
+        is_first, self._has_requested_token = not self._has_requested_token, True
+        if is_first and key in shared:
+            value, expires_at = shared[key]
+            if (seconds := expires_at - self.now()) > 0:
+                return BearerToken(value=value, seconds=seconds)
+
+        token = await fetch_token(self.http, request, login, stage=stage)
+        shared[key] = token.value, self.now() + token.seconds
         return token
 
     def _parse_realm(self, challenge: Challenge, stage: Stage) -> httpx.URL:

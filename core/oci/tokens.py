@@ -64,11 +64,10 @@ def build_basic_authorization(credential: OciCredential) -> str:
 
 
 async def fetch_token(
-    http: HttpClient, request: TokenRequest, credential: OciCredential | None, *, stage: Stage, reuse: bool = False
+    http: HttpClient, request: TokenRequest, credential: OciCredential | None, *, stage: Stage
 ) -> BearerToken:
     """Request a token, anonymously if `credential` is None. A token does not prove that the scope was granted.
 
-    With `reuse`, it may be the token of an earlier audit.
     Raises NoAnswerError if none is issued, and BadAnswerError for an invalid response.
     """
     document = await http.get_document(
@@ -79,7 +78,6 @@ async def fetch_token(
         headers={} if credential is None else {"Authorization": build_basic_authorization(credential)},
         plain_secrets=request.plain_secrets,
         intercept=False,
-        reuse=reuse,
     )
     if document.status != 200:
         raise _make_status_error(document, request, credential, stage)

@@ -12,6 +12,7 @@ import pytest
 from builders.tables import table
 
 from lockwarden.core.http.client import HttpClient
+from lockwarden.core.http.shared_responses import SharedResponses
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.oci.authentication import RepositoryAuth
 from lockwarden.core.oci.credentials import NoCredentials, OciCredential
@@ -242,6 +243,30 @@ def test_second_401_is_not_retried() -> None:
     status, _, _, requests = list_tags(handler, PASSWORD)
     assert status == 401
     assert [request.url.path for request in requests] == ["/v2/a/tags/list", "/token", "/v2/a/tags/list"]
+
+
+def test_later_audit_reuses_a_token_only_until_it_expires() -> None:
+    clock, issued_at = [0.0], list[float]()
+
+    def handler(request: httpx.Request) -> httpx.Response:
+        if request.url.path == "/token":
+            issued_at.append(clock[0])
+            return httpx.Response(200, json={"token": str(clock[0] + 60), "expires_in": 60})
+        if clock[0] < float(request.headers.get("authorization", "0").removeprefix("Bearer ")):
+            return httpx.Response(200, json={})
+        return httpx.Response(401, headers={"WWW-Authenticate": BEARER})
+
+    async def work(client: HttpClient) -> list[int]:
+        client.responses, statuses = SharedResponses(), []
+        for clock[0] in (0, 30, 70):
+            registries = OciClient(client, now=lambda: clock[0])
+            access = get_auth(registries)
+            url = f"{access.base}a/manifests/{clock[0]}"
+            statuses.append((await registries.request(access, url, stage=Stage.VERSIONS, limit=1000)).status)
+        return statuses
+
+    assert run(handler, work) == [200, 200, 200]
+    assert issued_at == [0, 70]
 
 
 def test_rejected_password_is_sent_once_per_request() -> None:
