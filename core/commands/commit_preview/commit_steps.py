@@ -154,7 +154,9 @@ def list_rules_branch_commands(commit: PendingCommit) -> list[list[str]]:
 
     # 2. Otherwise it would refuse to switch. Commit everything here, and copy the rules. Equal edits merge cleanly.
     copy_rules = _build_command("git restore -SW --source=@{-1}", work.rules)
-    return [*list_git_commands(commit, needs_rules_first=True), _chain(create_branch, copy_rules, ["git commit"])]
+    # After a refused commit, the copy would overwrite the uncommitted rules. So each line waits for the one before.
+    commit_here = ([*line, "&&"] for line in list_git_commands(commit, needs_rules_first=True))
+    return [*commit_here, _chain(create_branch, copy_rules, ["git commit"])]
 
 
 def format_git_add(paths: Collection[str]) -> str:
