@@ -49,7 +49,7 @@ def run_compare_registries(
     print_load_errors(loaded)
     check_hash_limit(loaded)
     lock_files = (entry.lock_file for entry in loaded if entry.lock_file is not None)
-    readable = [(lock_file, finder.load_rules(lock_file).policy) for lock_file in lock_files]
+    readable = [(lock_file, finder.load_rules(lock_file)) for lock_file in lock_files]
     with show_progress() as report:
         compared = run_interruptible(compare_files(readable, registries, options, runtime, report))
     load_code = select_exit_code(unusable=any(entry.lock_file is None for entry in loaded))

@@ -13,7 +13,7 @@ from lockwarden.core.audit.source_selection.configured_sources import ORIGINS
 from lockwarden.core.compare.registry_comparison import ComparedFile, compare_registries
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import OPENTOFU_REGISTRY, TERRAFORM_REGISTRY
@@ -59,7 +59,7 @@ def parse_registries(hosts: Sequence[str]) -> ComparedRegistries:
 
 
 async def compare_files(
-    files: Iterable[tuple[LockFile, Policy]],
+    files: Iterable[tuple[LockFile, ReviewContext]],
     registries: ComparedRegistries,
     options: AuditOptions,
     runtime: Runtime,
@@ -70,8 +70,8 @@ async def compare_files(
     Raises ToolError if a required executable is missing.
     """
     lock_files, in_house = [], []
-    for original, policy in files:
-        declared = tuple(entry.address for entry in original.providers if policy.find_in_house_rule(entry.address))
+    for original, context in files:
+        declared = tuple(entry.address for entry in original.providers if _is_declared(entry.address, context))
         published = tuple(entry for entry in original.providers if entry.address not in declared)
         lock_files.append(replace(original, providers=published))
         in_house.append(declared)
@@ -110,6 +110,11 @@ async def compare_files(
             )
         )
     return tuple(compared)
+
+
+def _is_declared(address: ProviderAddress, context: ReviewContext) -> bool:
+    """A name stays private until the removal of its declaration is merged."""
+    return any(policy.find_in_house_rule(address) for policy in (context.policy, *context.other_side_policies))
 
 
 def _replace_address(entry: LockedProvider, address: ProviderAddress) -> LockedProvider:

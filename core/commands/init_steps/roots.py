@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 
@@ -100,8 +101,11 @@ def add_rules(file: LoadedLockFile, policy: Policy, finder: ContextFinder, now: 
     approvals, _ = ProjectStore(finder).load_signed_approvals(file.lock_file)
     # The search for the accepted signers would skip a pinned provider.
     rules = Rules(policy=replace(policy, keys=()), approvals=approvals)
-    context = _add_precedents(file.lock_file, ReviewContext(rules=rules, now=now, today=now.date()), finder)
-    return replace(file, context=context.with_policy(policy))
+    context = ReviewContext(rules=rules, now=now, today=now.date())
+    # A name that only the branch's base declares as in-house stays private too.
+    with suppress(InputError):  # The proposal may be meant to replace an invalid policy.
+        context = replace(context, other_side_policies=finder.load_rules(file.lock_file).other_side_policies)
+    return replace(file, context=_add_precedents(file.lock_file, context, finder).with_policy(policy))
 
 
 def _add_precedents(lock_file: LockFile, context: ReviewContext, finder: ContextFinder) -> ReviewContext:

@@ -1,6 +1,7 @@
 """A plain `check`, the API, the TUI, a pull request's job, its hook and its bundle give the same verdict."""
 
-import shlex
+import os
+import subprocess
 from collections.abc import Callable
 from typing import NamedTuple
 from unittest.mock import patch
@@ -415,6 +416,27 @@ class TestRulesOnATopicBranch:
             team.run()
         return found[0]
 
+    def paste(self, team, steps, *, editor):
+        script = "\n".join(step for step in steps if step.startswith("  git "))
+        team.git("config", "user.name", "Ada")
+        team.git("config", "user.email", "ada@example.com")
+        environ = {"PATH": os.environ["PATH"], "GIT_EDITOR": editor}
+        pasted = subprocess.run(["sh", "-c", script], cwd=team.project.directory, env=environ, check=False)
+        return pasted.returncode
+
+    def test_refused_commit_loses_no_rule(self, project):
+        team = start_branch(project, pin_publisher)
+        project.write({"README": "Notes"})
+        project.commit()
+        lock_stranger(team)
+        project.write({POLICY: team.render_pins("old", STRANGER)})
+        answer, steps = self.read_verdict(team)
+        assert answer is Answer.MERGE_RULES_FIRST
+
+        assert self.paste(team, steps, editor="false") != 0
+        assert (project.directory / POLICY).read_text() == team.render_pins("old", STRANGER)
+        assert team.git("branch", "--show-current").strip() == "change"
+
     @pytest.mark.parametrize("has_other_work", [False, True])
     def test_printed_commands_lead_to_two_green_jobs(self, project, has_other_work):
         team = self.start(project)
@@ -423,9 +445,7 @@ class TestRulesOnATopicBranch:
         answer, steps = self.read_verdict(team)
         assert answer is Answer.MERGE_RULES_FIRST
 
-        for command in " && ".join(step for step in steps if step.startswith("  git ")).split("&&"):
-            words = shlex.split(command)[1:]
-            team.git(*words[:1], *(["--message=Pin"] if words[0] == "commit" else []), *words[1:])
+        assert self.paste(team, steps, editor="echo Pin >") == 0
         assert team.git("status", "--porcelain").strip() == ""
         assert team.git("diff", "--name-only", MAIN).split() == [POLICY]
         run_job(team, expected=0)
@@ -580,6 +600,10 @@ class TestDeclaredNames:
             project.commit()
         for command in (["fix"], ["list", "--outdated"], ["upgrade", "--all"], ["lock"], ["check", "--base=HEAD"]):
             self.assert_private(team, team.run, *command, expected=None)
+        for command in ("init", "compare-registries"):
+            self.assert_private(team, team.run, command, expected=None)
+        outside = {"folder": project.directory.parent, "expected": None}
+        self.assert_private(team, project.lockwarden.run, "list", project.directory.name, **outside)
         team.lock("dev", "old")
         team.git("add", "--all")
         self.assert_private(team, team.run_hook, expected=None)
