@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.review.editing.write_warnings import apply_decisions
 from lockwarden.core.review.mirrors.approval import lock_packages
-from lockwarden.core.review.mirrors.comparison import compare_mirror
+from lockwarden.core.review.mirrors.comparison import MirrorStatus, compare_mirror
 from lockwarden.core.review.mirrors.enforcement import assess_enforcement, drop_displaced_hashes, list_displaced_hashes
 from lockwarden.core.values.platforms import Platform
 
@@ -46,3 +46,18 @@ def test_platform_that_shares_a_dropped_hash_is_named():
 def test_copy_of_the_publishers_package_displaces_nothing():
     packages = compare_mirror(build_review(DOWNLOADED, FAITHFUL, hashes=PUBLISHED))
     assert not any(map(list_displaced_hashes, packages))
+
+
+def test_only_the_locked_hashes_of_the_publisher_are_displaced():
+    other_build = WIDGET.h1(LINUX, build="earlier")
+    package = compare_mirror(build_review(DOWNLOADED, REBUILT, hashes=(WIDGET.zh(LINUX), other_build)))[0]
+    rows = tuple(replace(row, platforms=frozenset(package.platforms)) for row in package.provider.rows if row.locked)
+    unlocked = tuple(row for row in package.provider.rows if not row.locked)
+    package = replace(package, provider=replace(package.provider, rows=rows + unlocked))
+    assert [row.hash for row in list_displaced_hashes(package)] == [WIDGET.zh(LINUX)]
+    assert not list_displaced_hashes(replace(package, status=MirrorStatus.REPACKAGED))
+
+
+def test_platform_that_was_never_locked_loses_nothing():
+    _, effect = enforce(build_review(DOWNLOADED, REBUILT, hashes=PUBLISHED))
+    assert effect == [[LINUX], [], []]

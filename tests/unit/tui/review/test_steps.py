@@ -5,14 +5,15 @@ from contextvars import copy_context
 import pytest
 from fakes.lock_files import MADE_UP, PLANTED
 from fakes.mirrored_roots import beside_origin, serve
-from fakes.releases import audit, origin
-from fakes.repositories import AMD, OLD, ROTATED, WIDGET, Root, audit_roots, build_view, entry, pin
+from fakes.releases import MIRROR, audit, origin
+from fakes.repositories import AMD, ARM, OLD, ROTATED, WIDGET, Root, audit_roots, build_view, entry, pin
 from msgspec.structs import replace
 
 from lockwarden.core.review.model.decisions import HashKey
-from lockwarden.core.values import Action, Hint, ProblemCode
+from lockwarden.core.values import Action, Hint, Platform, ProblemCode
 from lockwarden.core.values.remedies import LockVersion
 from lockwarden.tui.input.keymap import validate_keymap
+from lockwarden.tui.mirrors.subject import find_concern_subject
 from lockwarden.tui.render.explanation import Refusal, Situation
 from lockwarden.tui.render.hint_templates import TEMPLATES
 from lockwarden.tui.render.hints import list_keys, render_hint_text, set_hint_keymap, use_keys_of
@@ -142,3 +143,13 @@ def test_mirror_package_that_init_would_refuse_names_the_key_that_compares_it(is
     step = choose_steps(view, Situation(explain_key=lambda _: "" if is_enabled else "disabled"))[concern]
     assert step.keys == (("approve package",) if is_enabled else ())
     assert "administrator" in step.text
+
+
+def test_mismatch_on_an_unused_platform_is_about_that_package():
+    result = audit(WIDGET, origin(WIDGET, downloaded=[AMD]), serve(WIDGET, rebuilt=[ARM]))
+    view = build_view(audit_roots({"a": Root(entry(WIDGET, h1=[AMD]))}, (result,)))
+    (concern,) = view.concerns
+    concern = replace(concern, is_unused_mismatch=True, subject=MIRROR.id, hint="ask the administrator")
+    problems = tuple(replace(problem, unused_platforms=(Platform.parse(ARM),)) for problem in view.provider.problems)
+    subject = find_concern_subject(concern, replace(view.provider, problems=problems))
+    assert subject.platforms == {Platform.parse(ARM)}
