@@ -1,4 +1,4 @@
-"""The hosts that `--fetch-known-modules` may contact. The base revision chooses them, and the change cannot add one."""
+"""The module hosts that a plain check and `--fetch-known-modules` may contact. A change cannot add one."""
 
 import re
 import threading
