@@ -75,7 +75,7 @@ def test_only_a_reader_leaves_imports_deferred(command: list[str], is_lazy: bool
     assert project.lock_file.read_text() == project.render("old" if is_lazy else "new")
 
 
-@pytest.mark.parametrize(("has_provider", "shown"), [(True, b"Passed"), (False, b"roviders")])
+@pytest.mark.parametrize(("has_provider", "shown"), [(True, b"Passed"), (False, b"Failed")])
 def test_tui_loads_the_rest_without_a_key(has_provider: bool, shown: bytes, project: Project) -> None:
     if not has_provider:  # No audit starts.
         project.lock_file.write_text("")
