@@ -15,7 +15,8 @@ def add_advice(results: Iterable[FileResult], finder: ContextFinder) -> tuple[Fi
     """A file without findings costs no Git command."""
     files = tuple(_add_committed_entries(file, finder) for file in results)
     reviews = [file.review for file in files if file.review is not None]
-    if any(provider.has_failed for review in reviews for provider in review.providers):
+    failing = (review for review in reviews if any(provider.has_failed for provider in review.providers))
+    if any(finder.repositories.find_root(Path(review.lock_file.path)) for review in failing):
         from lockwarden.core.commands.hash_commits import add_hash_commits
 
         files = add_hash_commits(files, finder)

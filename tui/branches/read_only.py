@@ -6,6 +6,7 @@ from textual.app import RenderResult
 from textual.content import Content
 from textual.widget import Widget
 
+from lockwarden.tui.render.hint_templates import FIXED_BRANCH_BASE
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.text import measure_width, render_plain, shorten_middle
 from lockwarden.tui.state.branch_queue import OpenBranch
@@ -33,7 +34,7 @@ def explain_refusal(binding_id: str | None, opened: OpenBranch | None) -> str:
         return f"this review writes nothing. To edit the branch, run `{opened.branch.switch_command}`"
     # Without a base, the branch's own rules would apply.
     if binding_id in _BASE_BINDINGS:
-        return "to compare this branch with another revision, restart with `--branch` and `--base`"
+        return FIXED_BRANCH_BASE
     return ""
 
 

@@ -8,6 +8,9 @@ from typing import Final
 
 from lockwarden.core.values import Action
 
+NO_BRANCH_LIST: Final = "the list of branches needs a terminal; restart with `--branch` to review one"
+FIXED_BRANCH_BASE: Final = "to compare this branch with another revision, restart with `--branch` and `--base`"
+
 TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ACCEPT_REPLACEMENT: "ask the publisher before you drop or add a hash by hand",
     Action.ACCEPT_MOVED_MODULE: (

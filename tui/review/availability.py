@@ -10,6 +10,7 @@ from lockwarden.core.review.model.decisions import list_allowed_decisions
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode
+from lockwarden.tui.render.hint_templates import NO_BRANCH_LIST
 from lockwarden.tui.review.restoring import list_restorable
 from lockwarden.tui.screens.links import collect_selection_links
 from lockwarden.tui.state.files import Files, Freshness, iter_reviews
@@ -69,7 +70,7 @@ def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
         case "builds":
             return _explain_builds_disabled(view, setup)
         case "branches" if setup.branches is None:
-            return "the list of branches needs a terminal; restart with `--branch` to review one"
+            return NO_BRANCH_LIST
         case "compare_branch":
             return "" if view.unreviewed_branch else "press ⟨base⟩ to choose a revision to compare with"
         case "open_roots" if not view.files.commit.unopened:

@@ -62,7 +62,7 @@ def test_no_signature_waits_for_a_package_and_the_changed_release_goes_first(pro
     paths = [request.path for request in project.server.journal.requests]
     signatures = [index for index, path in enumerate(paths) if path.endswith(".sig")]
     downloads = project.list_downloads()
-    assert len(signatures) == 5  # One is for the signer of the release that the top directory locks.
+    assert len(signatures) == 4  # Three releases for Terraform, and one for OpenTofu.
     assert max(signatures) < paths.index(downloads[0])
     assert [path.split("_")[1] for path in downloads] == ["1.1.0"] * 2 + ["2.0.0"] + ["1.0.0"] * 4
 

@@ -469,6 +469,29 @@ def unread_module(project: Project) -> None:
     repository.open(scenario)
 
 
+@covers("modules")
+def unlocked_module(project: Project) -> None:
+    site = build_module_site({"1.0.0": {"main.tf": "# Empty\n"}}, project.directory.parent / "module")
+    repository = open_repository(project, "old", sites=[site])
+    project.write({".lockwarden/modules.hcl": ""})
+    project.commit()
+    project.write({"network/call.tf": render_call(REGISTRY_MODULE, "1.0.0")})
+
+    async def scenario(d: Driver) -> None:
+        assert "Cannot commit" in d.text
+        await follow(d, "review the module")
+        await d.settle()
+        await follow(d, "query")
+        await d.settle()
+        await follow(d, "lock it")
+        await confirm(d)
+        await d.press("escape")
+        await d.settle()
+        assert d.app.files.exit_code == 0
+
+    repository.open(scenario)
+
+
 @covers("query modules", "module diff", "accept module")
 def modules(project: Project) -> None:
     directory = configuration(project.directory.parent)

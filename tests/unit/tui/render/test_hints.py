@@ -77,6 +77,10 @@ CLI_ONLY_PATHS: Final = (
     "core/modules/rules/review.py",  # `check --modules` only
     "core/commands/check_defaults.py",  # command line errors
     "core/commands/check_steps/base_results.py",  # `check` only
+    "core/commands/branch_review/",  # the next step is another run, with `--branch` or in a checkout
+    "core/commands/bundle",  # `bundle` only
+    "core/commands/init",  # `init` only
+    "core/review/signers/policy_evidence.py",
     "core/commands/pin.py",  # the errors of `pin`
     "core/commands/mirrors/approve_archives.py",  # `approve` only
     "core/review/signers/policy_proposal.py",  # `init` only
@@ -94,7 +98,8 @@ CLI_ONLY_TERMS: Final = {
     "core/module_audit/fetch/git_logins.py": "--fetch-known-modules",  # only `check` has this option
     "core/review/checks/configuration_rules.py": "lockwarden fix, --prune",  # no key in the TUI prunes
     "core/workspace/baseline/context.py": "--affected-only",  # describes the check in CI
-    "core/modules/rules/findings.py": "lockwarden modules",  # a maintainer runs it in another clone
+    "core/modules/rules/findings.py": "lockwarden modules, --lock",  # runs in another clone, or after a merge
+    "core/review/mirrors/selection.py": "--source",  # `fill-mirror` only
     "core/review/verdicts/recorded_evidence.py": "lockwarden bundle",  # runs on another machine
     "core/audit/settings/base_warnings.py": "--base",  # only a run with this option gets the warning
     "core/review/hints/missing_own_releases.py": "--base",  # only a run with a base gets the hint
