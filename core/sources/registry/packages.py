@@ -193,7 +193,9 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
                 if self.refers_to_other_file
                 else mismatch_hint,
             )
-        if digest and self.zh.value != digest and (not listed or digest in listed):
+        # A stale checksum explains the mismatch only if the package is the one in the checksums file.
+        has_stale_checksum = digest not in listed and self.zh.value in listed
+        if digest and self.zh.value != digest and not has_stale_checksum:
             yield (
                 ProblemCode.PACKAGE_CONTRADICTS_SHASUM,
                 Severity.ERROR,
