@@ -131,6 +131,14 @@ def test_unsigned_upgrade_in_a_move_names_the_command_that_restores_the_version(
     assert list_codes(project.check(BASE).out) == [CLIENT_CHANGED, SKIPPED]
 
 
+def test_move_names_no_version_that_the_new_registry_lacks(project: Project) -> None:
+    publish_for_tofu(project, "new", has_key=False)
+    move(project)
+    output = project.check(BASE, expected=1).out
+    assert WEAKER in list_codes(output)
+    assert not list_commands(output, "upgrade")
+
+
 @pytest.mark.parametrize(("name", "code"), [("linux replaced", SWAPPED), ("new", WEAKER)])
 def test_other_packages_without_a_key_fail(project: Project, name: str, code: str) -> None:
     publish_for_tofu(project, name, has_key=False)
