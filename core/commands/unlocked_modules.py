@@ -1,15 +1,20 @@
 """The part of the module lock's check that needs no download. The TUI runs it with every load."""
 
+from collections.abc import Iterator
+from pathlib import Path
+
 from msgspec.structs import replace
 
 from lockwarden.core.commands.loading import LoadedState
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.module_audit.loading import load_modules
 from lockwarden.core.module_audit.roots import PathArguments
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.rules.findings import collect_module_findings
 from lockwarden.core.modules.rules.review import ModuleReview
-from lockwarden.core.values import ProblemCode
+from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 
@@ -28,6 +33,20 @@ def find_unlocked_modules(state: LoadedState, finder: ContextFinder) -> ModuleRe
     narrowed = map(_keep_unlocked_calls, modules.compare_with_locks())
     listings = tuple(listing for listing in narrowed if listing.calls)
     return ModuleReview(listings=listings) if listings else None
+
+
+def list_problems_by_root(review: ModuleReview) -> dict[Path, tuple[Problem, ...]]:
+    """Return the errors of each root by the path of its lock file, which need not exist."""
+    return {Path(listing.path, LOCK_FILE_NAME): tuple(_iter_errors(listing)) for listing in review.listings}
+
+
+def _iter_errors(listing: ModuleListing) -> Iterator[Problem]:
+    hint = Hint("review the module, then run `lockwarden modules --lock`", Action.OPEN_MODULES)
+    for call in listing.calls:
+        errors = (finding for finding in collect_module_findings(call) if finding.severity is Severity.ERROR)
+        for error in errors:
+            message = f"module.{call.key}: {error.message}"
+            yield Problem(code=error.code, severity=error.severity, message=message, hint=hint)
 
 
 def _ignore_installed_copies(listing: ModuleListing) -> ModuleListing:

@@ -1,5 +1,7 @@
 """Read the working tree's roots as they were in a commit."""
 
+from __future__ import annotations
+
 import os
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
