@@ -4,12 +4,19 @@ A configuration can read a file of any name, and a repository can have 100,000 f
 reads a path announces it first, usually through `watching.note_file`. Without such a tree, that costs nothing.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Protocol
 
-type Supplier = Callable[[str], None]
-"""Receives an absolute path, which may be outside its tree. Must not raise, and may be called from any thread."""
+
+class Supplier(Protocol):
+    """Receives absolute paths, which may be outside its tree. Must not raise, and may be called from any thread."""
+
+    def supply(self, path: str) -> None: ...
+
+    def list_names(self, real_directory: str) -> Iterable[str]: ...
+
 
 _suppliers: list[Supplier] = []
 
@@ -26,5 +33,10 @@ def supply_on_demand(supplier: Supplier) -> Iterator[None]:
 
 def demand(path: Path | str) -> None:
     """Call this before reading a file, listing a module's directory, or testing whether either exists."""
-    for supply in _suppliers:
-        supply(str(Path.cwd() / path))
+    for supplier in _suppliers:
+        supplier.supply(str(Path.cwd() / path))
+
+
+def list_offered_names(real_directory: Path) -> list[str]:
+    """Add these to a listing that decides whether a file exists. The disk lacks those that were not demanded yet."""
+    return [name for supplier in _suppliers for name in supplier.list_names(str(real_directory))]

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.system.on_demand import demand
 from lockwarden.core.values import ProviderAddress
 
 VENDORED_MIRROR: Final = Path("terraform.d", "plugins")
@@ -36,9 +37,14 @@ def find_vendored_providers(lock_file: LockFile, working_directory: Path) -> fro
     """Return the locked providers that have a directory in `terraform.d/plugins`. No package is opened."""
     mirrors = (directory / VENDORED_MIRROR for directory in (Path(lock_file.path).parent, working_directory))
     vendored: set[ProviderAddress] = set()
-    for mirror in filter(os.path.lexists, mirrors):
-        vendored.update(entry.address for entry in lock_file.entries if os.path.lexists(mirror / str(entry.address)))
+    for mirror in filter(_exists, mirrors):
+        vendored.update(entry.address for entry in lock_file.entries if _exists(mirror / str(entry.address)))
     return frozenset(vendored)
+
+
+def _exists(path: Path) -> bool:
+    demand(path)
+    return os.path.lexists(path)
 
 
 def iter_downloaded_sources(

@@ -61,7 +61,7 @@ class Relocation:
                 hint=f"run the command in {self._checkout.own_top}",
             )
         directory.mkdir(parents=True, exist_ok=True)  # The branch may have deleted it.
-        with replace_environ(self._move_variables()), chdir(directory), supply_on_demand(tree.supply):
+        with replace_environ(self._move_variables()), chdir(directory), supply_on_demand(tree):
             yield
 
     def _move_variables(self) -> dict[str, str]:

@@ -3,7 +3,8 @@
 import os
 import re
 import threading
-from collections.abc import Iterable, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import Final
 
@@ -46,6 +47,7 @@ class PrivateTree:
         self._lock = threading.Lock()
         self._unwritten: dict[bytes, TreeEntry] = {}
         self._directories: frozenset[bytes] = frozenset()
+        self._names: Mapping[bytes, Sequence[bytes]] = {}
         self._created: set[bytes] = set()
         self._unfetched: frozenset[str] = frozenset()
         self._remaining_bytes = MAX_TOTAL_BYTES
@@ -56,6 +58,7 @@ class PrivateTree:
         """Write the index, and the files that a check does not announce. Raises GitError."""
         entries = _list_entries(self._git, self._commit)
         self._directories = collect_directories(entry.path for entry in entries)
+        self._names = _group_by_parent([*self._directories, *(entry.path for entry in entries)])
         self._unfetched = list_unfetched_objects(self._git, self._commit)
         listed = []
         for entry in entries:
@@ -78,6 +81,14 @@ class PrivateTree:
                 self._write_along(path, with_file=True)
             except GitError as error:
                 self.failure = self.failure or error
+
+    def list_names(self, real_directory: str) -> list[str]:
+        """Return the names that the commit has in a directory, whether or not they have been written."""
+        path = os.fsencode(real_directory) + b"/"
+        if not path.startswith(self._prefix):
+            return []
+        directory = path.removeprefix(self._prefix).removesuffix(b"/")
+        return list(map(os.fsdecode, self._names.get(directory, ())))
 
     def close(self) -> None:
         """Write nothing more. A thread of a cancelled run may still announce a file while the tree is deleted."""
@@ -151,6 +162,14 @@ def _list_entries(git: Git, commit: str) -> list[TreeEntry]:
         mode, _, id_ = details.split(b" ")
         entries.append(TreeEntry(path, int(mode, 8), id_.decode()))
     return entries
+
+
+def _group_by_parent(paths: Iterable[bytes]) -> Mapping[bytes, Sequence[bytes]]:
+    names = defaultdict(list)
+    for path in filter(None, paths):
+        parent, _, name = path.rpartition(b"/")
+        names[parent].append(name)
+    return names
 
 
 def _is_found_by_listing(path: bytes) -> bool:

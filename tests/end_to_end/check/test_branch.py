@@ -58,6 +58,12 @@ def exclude_version_in_yaml(team):
     team.project.write({"dev/terragrunt.hcl": READS_YAML, "settings/widget.yaml": 'version: "9.0.0"\n'})
 
 
+def find_yaml_in_a_parent(team):
+    (team.project.directory / "dev/main.tf").unlink()
+    unit = READS_YAML.replace('"../settings/${local.name}.yaml"', 'find_in_parent_folders("env.yaml")')
+    team.project.write({"dev/terragrunt.hcl": unit, "env.yaml": 'version: "9.0.0"\n'})
+
+
 def mistype_module(team):
     call = 'module "a" {\n  source = "../docs/missing"\n}\n'
     team.project.write({"dev/module.tf": call, "docs/guide.md": "text"})
@@ -75,6 +81,7 @@ CHANGES = {
     "swapped pin": (swap_pin, 1),
     "deleted lock file": (lambda team: team.git("rm", f"dev/{LOCK_FILE}"), 1),
     "file with a computed name": (exclude_version_in_yaml, 1),
+    "file that is found in a listing": (find_yaml_in_a_parent, 1),
     "module below a directory of other files": (mistype_module, 0),
     "symlink to a file of any name": (link_configuration, 1),
 }
