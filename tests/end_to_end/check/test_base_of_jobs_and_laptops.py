@@ -1,5 +1,6 @@
 """A plain `check` never passes a change that it has not compared, whatever the checkout looks like."""
 
+import json
 import shlex
 import shutil
 from pathlib import Path
@@ -87,6 +88,27 @@ def test_job_compares_a_checkout_below_its_workspace_but_no_archive(team: Team, 
         assert list_codes(check(team, workspace, *options, expected=3, **job).out) == ["base-missing"]
     check(team, workspace, "--recursive", "--no-base", expected=0, **job)
     check(team, clone / "dev", expected=0, **job | {"GITHUB_WORKSPACE": str(tmp_path / "elsewhere")})
+
+
+@pytest.mark.parametrize("other", ["the target", "another repository", "no repository"])
+def test_hint_names_the_checkout_if_the_workspace_has_other_roots(team: Team, tmp_path: Path, other: str) -> None:
+    workspace = tmp_path / "workspace"
+    clone = clone_change(team, workspace / "infra")
+    event = tmp_path / "event.json"
+    job = describe_job(team, workspace) | {"GITHUB_EVENT_PATH": str(event)}
+    event.write_text(json.dumps({"pull_request": {"head": {"sha": job["GITHUB_SHA"]}}}))
+    if other == "the target":
+        team.git("clone", team.project.directory.as_uri(), str(workspace / "other"))
+    else:
+        shutil.copytree(clone / "dev", workspace / "other")
+    if other == "another repository":
+        for words in (["init"], ["add", "."], ["commit", "-m", "Add a root"]):
+            git(workspace / "other", "-c", "user.name=Ada", "-c", "user.email=ada@example.com", *words)
+
+    incomplete = check(team, workspace, "--recursive", expected=3, **job).out
+    assert list_codes(incomplete) == ["base-missing"]
+    checkout = read_commands(incomplete)[0]
+    check(team, workspace, "--recursive", *checkout, expected=1, **job)
 
 
 def test_hint_of_a_job_that_names_no_target_works_at_once(team: Team, tmp_path: Path) -> None:
