@@ -21,6 +21,8 @@ class Fault(NamedTuple):
     """For an effect that can have other causes: it belongs to the fault only if the planner gave both one hint."""
     has_many_causes: bool = False
     """Whether every finding with one of the codes is part of the cause, such as one for each platform."""
+    needs_observation: bool = False
+    """Whether a hash belongs to the fault only if a source lists it or serves its package. Any other may be planted."""
     separate_errors: Collection[ProblemCode] = ()
     """The effects that belong to the fault only as warnings."""
 
@@ -48,6 +50,7 @@ RELEASE_MISMATCH: Final = Fault(
     ),
     [ProblemCode.INSTALL_FAILS, *_UNVERIFIED],
     has_many_causes=True,
+    needs_observation=True,
 )
 """A release was uploaded again, and the registry has kept some of its old data. The gravest code comes first."""
 FAULTS: Final = (

@@ -14,6 +14,7 @@ from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.hints.planner import POLICY_HASH_CODES, plan_missing_hashes
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.hints import merge_platforms, suggests
 from lockwarden.core.values.problem_faults import FAULTS, MISSING_HASHES, RELEASE_MISMATCH, Fault
@@ -106,7 +107,13 @@ def _decides_exit_code(finding: Finding) -> bool:
 
 def _is_effect(finding: Finding, fault: Fault) -> bool:
     has_other_cause = finding.severity is Severity.ERROR and finding.code in fault.separate_errors
-    return finding.code in fault.effects and not has_other_cause
+    may_be_planted = fault.needs_observation and _is_unobserved_hash(finding)
+    return finding.code in fault.effects and not has_other_cause and not may_be_planted
+
+
+def _is_unobserved_hash(finding: Finding) -> bool:
+    kinds = {reason.kind for reason in finding.all_reasons}
+    return bool(kinds) and ReasonKind.OBSERVATION not in kinds
 
 
 def _is_cause(finding: Finding, fault: Fault) -> bool:

@@ -53,13 +53,15 @@ def test_stale_registry_is_reported_once_with_one_command(project: Project) -> N
     assert list_codes(project.check("-v", expected=1).out).count(STALE) == len(PLATFORMS)
 
 
-def test_planted_hash_does_not_join_the_stale_ones(project: Project) -> None:
-    project.lock_file.write_text(project.render("old", PLANTED_ZH, platforms=PLATFORMS))
+@pytest.mark.parametrize(("planted", "heading"), [(PLANTED_ZH, "error[disowned]"), (PLANTED_H1, "warning[unchecked]")])
+def test_planted_hash_does_not_join_the_stale_ones(project: Project, planted: str, heading: str) -> None:
+    project.lock_file.write_text(project.render("old", planted, platforms=PLATFORMS))
     serve_stale_metadata(project)
     blocks = project.check(expected=1).out.split("\n\n")
-    (own,) = (block for block in blocks if PLANTED_ZH in block)
-    assert own.startswith("error[disowned]")
+    (own,) = (block for block in blocks if planted in block)
+    assert own.startswith(heading)
     assert own.count("-->") == 1
+    assert own.count("is unusable") <= 1
 
 
 @pytest.mark.parametrize(("field", "code"), [("shasum", STALE), ("packages", "reported-hashes-contradict-sums")])
