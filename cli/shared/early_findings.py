@@ -8,6 +8,7 @@ from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.commands.check_steps.partial_check import PartialCheck, ProblemGroup
 from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.problem_faults import RELEASE_MISMATCH
 
 _MAX_LINES: Final = 20
 """One cause, such as a wrong key, can fail hundreds of releases."""
@@ -20,17 +21,29 @@ class EarlyFindings:
         self._has_cache = has_cache
         self._check: PartialCheck | None = None
         self._error_count = 0
+        self._mismatches: set[tuple[str, str]] = set()
 
     def start(self, check: PartialCheck) -> None:
         self._check = check
 
     def show_errors(self, errors: Sequence[ProblemGroup]) -> None:
         for error in errors:
+            if self._repeats_mismatch(error[0]):
+                continue
             self._error_count += 1
             if self._error_count <= _MAX_LINES:
                 _print_problem(error)
             elif self._error_count == _MAX_LINES + 1:
                 print_diagnostic("there are more errors. The report will list them all", prefix="lockwarden: ")
+
+    def _repeats_mismatch(self, located: LocatedFinding) -> bool:
+        """A stale registry has the same error for each platform, which would use up the lines."""
+        if located.finding.code not in RELEASE_MISMATCH.causes:
+            return False
+        key = located.release, located.finding.code
+        is_repeated = key in self._mismatches
+        self._mismatches.add(key)
+        return is_repeated
 
     @contextmanager
     def report_interruption(self) -> Iterator[None]:

@@ -6,8 +6,10 @@ from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.values import ProblemCode, Severity
 
 
-def make_error(path: str, message: str = "bad") -> list[LocatedFinding]:
-    finding = Finding(code=ProblemCode.VERSION_NOT_ALLOWED, severity=Severity.ERROR, message=message, line=3)
+def make_error(
+    path: str, message: str = "bad", code: ProblemCode = ProblemCode.VERSION_NOT_ALLOWED
+) -> list[LocatedFinding]:
+    finding = Finding(code=code, severity=Severity.ERROR, message=message, line=3)
     return [LocatedFinding(file=FileResult(path=path), provider=None, finding=finding)]
 
 
@@ -25,3 +27,11 @@ def test_many_errors_end_with_one_notice(capsys) -> None:
     *errors, notice = capsys.readouterr().err.splitlines()
     assert [line.split(":")[0] for line in errors] == [f"root{number}/main.tf" for number in range(20)]
     assert notice.startswith("lockwarden: ")
+
+
+def test_stale_registry_has_one_line_for_each_code(capsys) -> None:
+    codes = [ProblemCode.SHASUM_CONTRADICTS_SUMS] * 25 + [ProblemCode.PACKAGE_CONTRADICTS_SHASUM]
+    errors = [make_error("main.tf", f"platform {number}", code) for number, code in enumerate(codes)]
+    EarlyFindings(has_cache=True).show_errors(errors)
+    printed = [line.split()[-1] for line in capsys.readouterr().err.splitlines()]
+    assert printed == ["[shasum-contradicts-sums]", "[package-contradicts-shasum]"]
