@@ -68,6 +68,16 @@ class TestBranches:
         edit(work, "unpushed.tf")
         assert choose(work).edited_paths == {str(work.folder / "unpushed.tf")}
 
+    def test_merge_into_a_long_lived_branch_does_not_answer_for_the_merged_upgrades(self, home, server):
+        edit(server, ".terraform.lock.hcl")
+        work = clone(home, server, "--branch=staging")
+        work.git("merge", "--no-edit", "origin/main")
+        assert choose(work).name == "origin/main"
+
+        work.write(".terraform.lock.hcl", b"# my own edit\n")
+        work.commit("Edit")
+        assert str(work.folder / ".terraform.lock.hcl") in choose(work).edited_paths
+
     def test_long_lived_branch_that_is_behind_or_has_no_remote_is_compared_with_head(self, home, server):
         work = clone(home, server)
         work.git("reset", "--hard", "HEAD~1")
@@ -96,6 +106,11 @@ class TestBranches:
         work.git("update-ref", "refs/remotes/upstream/main", edit(work, "theirs.tf"))
         edit(work, "mine.tf")
         assert choose(work).name == "upstream/main"
+
+    def test_any_remote_counts_if_origin_has_only_topic_branches(self, home, server):
+        work = clone(home, server, "--branch=topic", "--origin=company")
+        work.git("update-ref", "refs/remotes/origin/topic", "HEAD")
+        assert choose(work).name == "company/main"
 
     def test_any_remote_counts_without_the_usual_ones(self, home, server):
         work = clone(home, server, "--branch=topic", "--origin=company")

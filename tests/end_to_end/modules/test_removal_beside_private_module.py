@@ -76,3 +76,12 @@ def test_ignore_block_from_the_hint_applies_once_it_is_merged(team):
     assert check(team) == ALLOWED
     team.git("rm", LOCK_FILE)
     assert check(team, "--base=main") == ALLOWED
+
+
+def test_root_cannot_move_into_the_paths_of_the_block(team):
+    settings = 'codes = ["requirement-open"]', 'providers = ["registry.terraform.io/acme/widget"]', 'reason = "Applied"'
+    commit(team, {POLICY: "\n".join(("ignore {", *settings, 'paths = ["sandbox/**"]', "}\n"))})
+    prune(team)
+    team.git("mv", "dev", "sandbox")
+    team.commit()
+    assert check(team) == INCOMPLETE
