@@ -133,7 +133,7 @@ def check_out_branch(
     top = _move_below(container, own.root)
     write_git_directory(own.git, top, commit.id)
     private = open_repository(top, own.git.environ)
-    tree = PrivateTree(private.git, commit.id)
+    tree = PrivateTree(private.git, commit.id, own.root)
     try:
         base = select_base(own, private, commit, named_base)
         branch = replace(branch, base=base.name)

@@ -6,6 +6,7 @@ import threading
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
+from pathlib import Path
 from typing import Final
 
 from lockwarden.core.git.errors import build_missing_object_error
@@ -41,13 +42,15 @@ _PLACEHOLDER: Final = b".unwritten"
 class PrivateTree:
     """The working tree of a private repository. Methods block."""
 
-    def __init__(self, git: Git, commit: str) -> None:
-        self._git, self._commit = git, commit
+    def __init__(self, git: Git, commit: str, own_top: Path) -> None:
+        self._git, self._commit, self._own_top = git, commit, own_top
         self._prefix = os.fsencode(git.directory) + b"/"
         self._lock = threading.Lock()
         self._unwritten: dict[bytes, TreeEntry] = {}
         self._directories: frozenset[bytes] = frozenset()
         self._names: Mapping[bytes, Sequence[bytes]] = {}
+        self._checked_out_submodules: frozenset[bytes] = frozenset()
+        """Those that have files in the user's working tree. Here, every submodule is an empty directory."""
         self._created: set[bytes] = set()
         self._unfetched: frozenset[str] = frozenset()
         self._remaining_bytes = MAX_TOTAL_BYTES
@@ -60,6 +63,10 @@ class PrivateTree:
         self._directories = collect_directories(entry.path for entry in entries)
         self._names = _group_by_parent([*self._directories, *(entry.path for entry in entries)])
         self._unfetched = list_unfetched_objects(self._git, self._commit)
+        submodules = (entry.path for entry in entries if entry.mode == _SUBMODULE)
+        self._checked_out_submodules = frozenset(
+            path for path in submodules if os.path.lexists(self._own_top / os.fsdecode(path) / ".git")
+        )
         listed = []
         for entry in entries:
             if entry.mode in (_SYMLINK, _SUBMODULE) or _is_found_by_listing(entry.path):
@@ -79,6 +86,7 @@ class PrivateTree:
         with self._lock, suppress(ValueError):  # The reader reports an invalid path.
             try:
                 self._write_along(path, with_file=True)
+                self._reject_path_in_submodule(path)
             except GitError as error:
                 self.failure = self.failure or error
 
@@ -95,6 +103,15 @@ class PrivateTree:
         with self._lock:
             self._unwritten, self._directories = {}, frozenset()
         self._git.reader.stop_if_idle()
+
+    def _reject_path_in_submodule(self, path: str) -> None:
+        """A checkout would read the module or file there, and may fail because of it."""
+        if not self._checked_out_submodules:
+            return
+        for step, _ in iter_resolution_steps(path):
+            name = os.fsencode(step).removeprefix(self._prefix)
+            if name in self._checked_out_submodules:
+                raise GitError(f"the check needs files of the submodule {format_git_path(name)}", code="submodule")
 
     def _write_along(self, path: str, *, with_file: bool) -> None:
         for step, _ in iter_resolution_steps(path):

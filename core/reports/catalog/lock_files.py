@@ -295,7 +295,7 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.BRANCH_UNREADABLE: ProblemDescription(
         "branch not readable without a checkout",
-        "`--branch` needs a Git object that the clone lacks, a file in Git LFS or a changed submodule, so the check is "
+        "`--branch` needs a Git object that the clone lacks, or a file in Git LFS or in a submodule, so the check is "
         "incomplete.",
         "Fetch the missing objects. For Git LFS or a submodule, check the branch out and pass `--base` instead.",
     ),

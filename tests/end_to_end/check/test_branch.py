@@ -217,6 +217,22 @@ def test_a_part_that_the_clone_lacks_never_passes(team, change):
     assert "lockwarden check --base origin/main`" in result.out
 
 
+@pytest.mark.parametrize(("source", "expected"), [("../shared/network", 3), ("../modules/network", 0)])
+def test_a_submodule_blocks_the_review_only_if_the_check_reads_it(team, tmp_path, source, expected):
+    shared = tmp_path / "shared"
+    (shared / "network").mkdir(parents=True)
+    (shared / "network/main.tf").write_text(require_widget("9.0.0"))
+    for arguments in (("init",), ("add", "."), ("commit", "-m", "Start")):
+        git(shared, "-c", "user.name=Ada", "-c", "user.email=ada@example.test", *arguments)
+    team.git("-c", "protocol.file.allow=always", "submodule", "add", str(shared), "shared")
+    team.merge({"dev/module.tf": f'module "a" {{\n  source = "{source}"\n}}\n', "modules/network/main.tf": ""})
+    push_branch(team, "bot", upgrade)
+
+    result = team.run("check", "--branch", BOT, expected=expected)
+
+    assert ("branch-unreadable" in list_codes(result.out)) == bool(expected)
+
+
 def test_a_file_that_no_check_reads_may_be_in_lfs(team):
     push_branch(team, "bot", lambda team: (upgrade(team), team.project.write({"dev/diagram.png": LFS_POINTER})))
     team.run("check", "--branch", BOT)
