@@ -45,6 +45,7 @@ def test_stale_registry_is_reported_once_with_one_command(project: Project) -> N
     assert f"platforms: {', '.join(sorted(PLATFORMS))}" in output
     assert len(list_commands(output, "upgrade")) == 1
     assert find_named_versions(output) == {"1.1.0"}
+    assert "deny {" not in output
 
     # No finding is lost: the short report names each code, and the others list every finding.
     codes = {STALE, "reported-hashes-contradict-sums", "package-size-differs"}
