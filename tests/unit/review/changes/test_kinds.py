@@ -221,6 +221,26 @@ class TestProtection:
         severities = {item.severity for item in result.providers[0].changes if item.kind is K.PROTECTION_REMOVED}
         assert severities == {severity, Severity.WARNING}
 
+    @staticmethod
+    def enforce_linux_patch(*kept: Hash, verdict: str = "different", result: Audit = BOTH) -> list[Change]:
+        record = replace(approval(PLANTED_H1), verdict=ApprovalVerdict.parse(verdict), platform=LINUX)
+        before = lock_file(entry_text(LINUX_H1, LINUX_ZH, DARWIN_H1, DARWIN_ZH))
+        context = make_review_context(base(before), approvals=[record])
+        after = lock_file(entry_text(PLANTED_H1, *kept))
+        reviewed = Review.start(after, settings=ClientSettings(), platforms=[], context=context).with_audit(result)
+        return [item for item in reviewed.providers[0].changes if item.kind is K.PROTECTION_REMOVED]
+
+    @pytest.mark.parametrize("result", [BOTH, DOWN])
+    def test_patch_does_not_excuse_the_zh_of_other_platforms(self, result: Audit) -> None:
+        assert self.enforce_linux_patch(DARWIN_H1, result=result)[0].severity is Severity.ERROR
+
+    def test_platform_with_an_enforced_patch_is_not_lost(self) -> None:
+        assert self.enforce_linux_patch(DARWIN_H1, DARWIN_ZH) == []
+        assert len(self.enforce_linux_patch(DARWIN_H1, DARWIN_ZH, verdict="repackaged")) == 1
+        (loss,) = self.enforce_linux_patch(DARWIN_ZH)
+        assert "--platform darwin_arm64" in loss.hint
+        assert "linux_amd64" not in loss.hint
+
     def test_upgrade_with_only_malformed_zh_is_an_error(self) -> None:
         assert list_kinds(entry(LINUX_H1, LINUX_ZH, version="1.2.2"), entry(LINUX_H1, MALFORMED))[0] == (
             K.PROTECTION_REMOVED,
