@@ -28,9 +28,9 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions, PlatformChoice  # A baseline lacks `release_plans`.
 from lockwarden.core.audit.settings.user_settings import UserSettings
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, ProviderAudited
-from lockwarden.core.evidence.observations import Document, ListShape, ReportedByRegistry
-from lockwarden.core.evidence.source_answers import (
+from lockwarden.core.authentication.evidence.events import AuditFinished, AuditPlanned, ProviderAudited
+from lockwarden.core.authentication.evidence.observations import Document, ListShape, ReportedByRegistry
+from lockwarden.core.authentication.evidence.source_answers import (
     DIRECT,
     Audit,
     HashList,
@@ -39,8 +39,8 @@ from lockwarden.core.evidence.source_answers import (
     SourceRef,
     SourceResult,
 )
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.system.environment import get_utc_now
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.platforms import Platform
 from lockwarden.tui.app import LockwardenApp

@@ -10,15 +10,15 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from lockwarden.core.cli_config.base_guards import sanitize_environment
-from lockwarden.core.git.github_events import read_github_event
-from lockwarden.core.git.job_checkouts import contains_head
-from lockwarden.core.git.paths import find_git_root
-from lockwarden.core.git.pull_request_jobs import GITHUB_HEAD_SETTING
-from lockwarden.core.git.repository import open_repository
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.audit.settings.base_guards import sanitize_environment
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.text.printable import escape_controls
+from lockwarden.core.workspace.git.github_events import read_github_event
+from lockwarden.core.workspace.git.job_checkouts import contains_head
+from lockwarden.core.workspace.git.paths import find_git_root
+from lockwarden.core.workspace.git.pull_request_jobs import GITHUB_HEAD_SETTING
+from lockwarden.core.workspace.git.repository import open_repository
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 
 def is_checked_out(wanted: str, paths: Sequence[str]) -> bool:

@@ -10,11 +10,12 @@ from mypy.plugins.dataclasses import replace_function_sig_callback
 from mypy.types import FunctionLike
 
 _REVIEW: Final = "lockwarden.core.review"
+_PLANS: Final = "lockwarden.core.commands.repair_plans"
 _WRAPPERS: Final = {
     f"{_REVIEW}.model.context.ReviewContext.with_root": f"{_REVIEW}.model.context.RootFacts",
     f"{_REVIEW}.model.context.ReviewContext.with_hints": f"{_REVIEW}.model.context.HintFacts",
     f"{_REVIEW}.review.Review.with_hint_facts": f"{_REVIEW}.model.context.HintFacts",
-    "lockwarden.core.fix.model.FixTarget.with_advice_facts": f"{_REVIEW}.model.constraint_conflicts.RootConstraints",
+    f"{_PLANS}.model.FixTarget.with_advice_facts": f"{_REVIEW}.model.constraint_conflicts.RootConstraints",
     "lockwarden.tui.state.review_state.with_options": "lockwarden.tui.state.listing.ListOptions",
 }
 """The functions that pass their keyword arguments on to `replace`, each with the struct that it changes."""

@@ -18,13 +18,18 @@ from typing import Final
 from lockwarden.cli.commands.organisation import render_organisation_report
 from lockwarden.cli.interactive import demo
 from lockwarden.core.audit.batch import audit_files
-from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.organisation.committed_context import OrganisationPolicy
-from lockwarden.core.organisation.committed_lock_files import HEAD, LockFileReader, StateReader
-from lockwarden.core.organisation.reports.result import OrganisationResult
-from lockwarden.core.organisation.reports.rows import OrganisationTables
-from lockwarden.core.organisation.repositories import find_repositories
-from lockwarden.core.organisation.run import assemble_result, list_loaded_files, prepare_states, read_repositories
+from lockwarden.core.authentication.evidence.events import ignore_event
+from lockwarden.core.extras.organisation.committed_context import OrganisationPolicy
+from lockwarden.core.extras.organisation.committed_lock_files import HEAD, LockFileReader, StateReader
+from lockwarden.core.extras.organisation.reports.result import OrganisationResult
+from lockwarden.core.extras.organisation.reports.rows import OrganisationTables
+from lockwarden.core.extras.organisation.repositories import find_repositories
+from lockwarden.core.extras.organisation.run import (
+    assemble_result,
+    list_loaded_files,
+    prepare_states,
+    read_repositories,
+)
 from lockwarden.core.system.environment import get_utc_now
 from lockwarden.demo.builder import DemoWorld, build_demo
 from lockwarden.demo.lockfile import LockEntry

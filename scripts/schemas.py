@@ -19,9 +19,9 @@ from msgspec import NODEFAULT, Struct
 from msgspec import inspect as types
 
 from lockwarden.cli.config.json_report import ConfigJson
-from lockwarden.core.compare.json_report import RegistriesJson
-from lockwarden.core.conflicts.json_report import ResolutionJson
-from lockwarden.core.organisation.reports.json_report import OrganisationJson
+from lockwarden.core.extras.compare.json_report import RegistriesJson
+from lockwarden.core.extras.conflicts.json_report import ResolutionJson
+from lockwarden.core.extras.organisation.reports.json_report import OrganisationJson
 from lockwarden.core.reports.filled_mirror import MirrorJson
 from lockwarden.core.reports.json.explanation import ExplanationJson
 from lockwarden.core.reports.json.keys import KeysJson

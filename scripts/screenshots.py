@@ -27,10 +27,10 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.change_plan import BasePlan
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
+from lockwarden.core.authentication.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.terminals import GlyphSet
+from lockwarden.core.values.text.terminals import GlyphSet
 from lockwarden.demo.builder import DemoWorld, build_demo
 from lockwarden.demo.lockfile import NAME
 from lockwarden.demo.scenario import FOUR_PLATFORMS, build_demo_packages

@@ -23,8 +23,8 @@ from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.mirrors.comparison import MirrorStatus
 from lockwarden.core.review.own_builds.builds_to_approve import find_other_approved_build
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.core.workspace.discovery.lock_files import load_lock_files
 from lockwarden.core.workspace.layout.recursion import should_recurse
 

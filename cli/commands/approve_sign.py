@@ -5,11 +5,11 @@ from datetime import date
 
 from lockwarden.cli.shared.interruption import report_written_paths
 from lockwarden.cli.shared.output import is_interactive, write_stdout
-from lockwarden.core.approvals.model import Approval
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.system.environment import get_environ, get_utc_now
+from lockwarden.core.trust.approvals.model import Approval
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.files.approvals_signing import (

@@ -6,8 +6,9 @@ from typing import Final
 
 from lockwarden.cli.shared.output import print_diagnostic, print_styled
 from lockwarden.cli.shared.user_settings import load_settings
-from lockwarden.core.cache.hcl_tables import remove_parser_tables
-from lockwarden.core.cache.maintenance import (
+from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.sources.cache.hcl_tables import remove_parser_tables
+from lockwarden.core.sources.cache.maintenance import (
     CacheUsage,
     clear_metadata,
     measure_metadata,
@@ -15,10 +16,9 @@ from lockwarden.core.cache.maintenance import (
     measure_packages,
     measure_releases,
 )
-from lockwarden.core.cache.maintenance import clear_packages as remove_packages
-from lockwarden.core.cache.size_limit import read_cache_size
-from lockwarden.core.cache.user_key import KEY_FILE, diagnose_key
-from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.sources.cache.maintenance import clear_packages as remove_packages
+from lockwarden.core.sources.cache.size_limit import read_cache_size
+from lockwarden.core.sources.cache.user_key import KEY_FILE, diagnose_key
 from lockwarden.core.system.environment import get_cache_dir, get_environ, get_state_dir
 
 _UNITS: Final = ((1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB"))

@@ -10,9 +10,9 @@ from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.settings.options import RawOptions
-from lockwarden.core.compare.registry_comparison import ComparedFile
-from lockwarden.core.compare.registry_queries import compare_files, parse_registries
-from lockwarden.core.compare.report import build_comparison_report
+from lockwarden.core.extras.compare.registry_comparison import ComparedFile
+from lockwarden.core.extras.compare.registry_queries import compare_files, parse_registries
+from lockwarden.core.extras.compare.report import build_comparison_report
 from lockwarden.core.reports.markdown.report import render_markdown
 from lockwarden.core.reports.text.report import render_text
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
@@ -62,7 +62,7 @@ def _render_report(
     loaded: Sequence[LoadedLockFile], compared: Sequence[ComparedFile], code: ExitCode, output_format: str
 ) -> str:
     if output_format == "json":
-        from lockwarden.core.compare.json_report import ComparedFileJson, render_registries_json
+        from lockwarden.core.extras.compare.json_report import ComparedFileJson, render_registries_json
 
         unreadable = [
             ComparedFileJson.from_file(ComparedFile(path=file.path, comparisons=(), skipped=()), file.problems)

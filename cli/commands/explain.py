@@ -8,7 +8,7 @@ from lockwarden.core.reports.catalog.examples import EXAMPLES
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.values.text.shell_words import quote_word
 
 
 def run_explain(name: str | None) -> int:

@@ -6,12 +6,12 @@ from pathlib import Path
 
 from lockwarden.cli.shared.output import print_diagnostic, print_styled
 from lockwarden.cli.shared.user_settings import load_settings
-from lockwarden.core.archives.facts import ArchiveFacts
-from lockwarden.core.archives.inspection import inspect_open_archive
-from lockwarden.core.cache.package_files import OpenFile
-from lockwarden.core.cache.unpacked_packages import inspect_directory
+from lockwarden.core.authentication.archives.facts import ArchiveFacts
+from lockwarden.core.authentication.archives.inspection import inspect_open_archive
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
+from lockwarden.core.sources.cache.package_files import OpenFile
+from lockwarden.core.sources.cache.unpacked_packages import inspect_directory
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.hashes import zh_of_digest

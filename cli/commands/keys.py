@@ -14,7 +14,8 @@ from lockwarden.core.audit.batch import collect_audits
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.settings.options import RawOptions
-from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
+from lockwarden.core.authentication.keys.fingerprints import read_fingerprint
 from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.model.policy_lines import format_context_lines
 from lockwarden.core.reports.model.result import RunResult
@@ -37,7 +38,6 @@ from lockwarden.core.review.signers.key_use import (
 from lockwarden.core.review.signers.other_signatures import collect_run_signings
 from lockwarden.core.review.signers.trusted_keys import list_key_standings
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.fingerprints import read_fingerprint
 from lockwarden.core.workspace.discovery.lock_files import load_lock_files
 from lockwarden.core.workspace.discovery.named_releases import substitute_releases
 

@@ -8,13 +8,13 @@ from msgspec import Struct
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
+from lockwarden.core.audit.packages.trees import InspectedPackage
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions, RawOptions
+from lockwarden.core.authentication.evidence.source_answers import format_source
 from lockwarden.core.commands.packages.release_arguments import resolve_release
 from lockwarden.core.commands.packages.release_packages import PackageReader, ReleaseInRoot, open_package_reader
-from lockwarden.core.compare.package_trees import InspectedPackage
-from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.review.contents.verified_packages import (
     UnavailablePackage,
     explain_unverified,

@@ -17,12 +17,17 @@ from lockwarden.core import __version__
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions, RawOptions, parse_audit_options
-from lockwarden.core.organisation.committed_context import OrganisationPolicy
-from lockwarden.core.organisation.committed_lock_files import HEAD, LockFileReader, StateReader
-from lockwarden.core.organisation.reports.builder import build_organisation_report
-from lockwarden.core.organisation.reports.rows import OrganisationTables
-from lockwarden.core.organisation.repositories import find_repositories
-from lockwarden.core.organisation.run import assemble_result, list_loaded_files, prepare_states, read_repositories
+from lockwarden.core.extras.organisation.committed_context import OrganisationPolicy
+from lockwarden.core.extras.organisation.committed_lock_files import HEAD, LockFileReader, StateReader
+from lockwarden.core.extras.organisation.reports.builder import build_organisation_report
+from lockwarden.core.extras.organisation.reports.rows import OrganisationTables
+from lockwarden.core.extras.organisation.repositories import find_repositories
+from lockwarden.core.extras.organisation.run import (
+    assemble_result,
+    list_loaded_files,
+    prepare_states,
+    read_repositories,
+)
 from lockwarden.core.reports.markdown.report import render_markdown
 from lockwarden.core.reports.text.report import render_text
 from lockwarden.core.review.model.context import RequiredPlatforms
@@ -95,13 +100,13 @@ def render_organisation_report(
 ) -> str:
     match output_format:
         case "json":
-            from lockwarden.core.organisation.reports.json_report import render_organisation_json
+            from lockwarden.core.extras.organisation.reports.json_report import render_organisation_json
 
             return render_organisation_json(tables, version=__version__, on_omitted=warn_truncated)
         case "markdown":
             return render_markdown(build_organisation_report(tables, full=True))
         case "html":
-            from lockwarden.core.organisation.reports.html_page import render_organisation_html
+            from lockwarden.core.extras.organisation.reports.html_page import render_organisation_html
 
             style, script = (_read_asset(name) for name in ("organisation.css", "organisation.js"))
             return render_organisation_html(

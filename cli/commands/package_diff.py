@@ -10,10 +10,8 @@ from msgspec import Struct
 from lockwarden.cli.shared.output import print_diagnostic, write_stdout
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.core import __version__
+from lockwarden.core.audit.packages.trees import InspectedPackage, inspect_package_path, inspect_package_with_build
 from lockwarden.core.audit.settings.options import RawOptions
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.cache.user_key import KEY_FILE, UserKey
-from lockwarden.core.compare.package_trees import InspectedPackage, inspect_package_path, inspect_package_with_build
 from lockwarden.core.reports.build_summary import BUILD_HEADING, list_module_changes, summarize_builds
 from lockwarden.core.reports.modules.text_package_diff import render_package_diff
 from lockwarden.core.reports.text.report import join_escaped
@@ -22,6 +20,8 @@ from lockwarden.core.review.contents.package_diff import diff_packages as diff_p
 from lockwarden.core.review.contents.verified_packages import UnavailablePackage
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.rereleases.model import PackageRelation
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.system.environment import get_cache_dir, get_state_dir, get_utc_now
 from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import ArchiveError, InputError, InvalidHashError

@@ -10,7 +10,7 @@ from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.commands.packages.inventory import list_skipped_unlocked_roots, read_inventory
 from lockwarden.core.reports.cyclonedx import render_cyclonedx
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 
 
 def build_sbom(result: RunResult, options: AuditOptions, runtime: Runtime, *, recursive: bool) -> str:

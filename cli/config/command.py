@@ -16,16 +16,16 @@ from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
 from lockwarden.core.audit.settings.client_configuration import ClientConfiguration
 from lockwarden.core.audit.settings.options import AuditOptions, parse_insecure_hosts, parse_token_hosts
-from lockwarden.core.cli_config.credentials.stores import find_helper
-from lockwarden.core.cli_config.describe import ResolvedConfig, describe_config, match_methods
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
-from lockwarden.core.cli_config.parser.settings import OciMirror
-from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.authentication.evidence.events import ignore_event
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
+from lockwarden.core.sources.cli_config.credentials.stores import find_helper
+from lockwarden.core.sources.cli_config.describe import ResolvedConfig, describe_config, match_methods
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.parser.settings import OciMirror
 from lockwarden.core.system.environment import get_environ
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.core.values import Client, ProviderAddress, Severity
 from lockwarden.core.values.errors import NotThereError, SourceError
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile, load_lock_file

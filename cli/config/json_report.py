@@ -5,10 +5,10 @@ from typing import Literal, Self
 from msgspec import Struct
 
 from lockwarden.cli.config.text_report import ConfigReport, RegistryListing, ServedProvider
-from lockwarden.core.cli_config.describe import DescribedLine, MethodMatch, Section
-from lockwarden.core.cli_config.parser.settings import Setting
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.sources.cli_config.describe import DescribedLine, MethodMatch, Section
+from lockwarden.core.sources.cli_config.parser.settings import Setting
 from lockwarden.core.values.origins import Origin, OriginKind
 
 

@@ -6,9 +6,9 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.cli_config.describe import DescribedLine, MethodMatch
-from lockwarden.core.cli_config.parser.settings import Setting
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.sources.cli_config.describe import DescribedLine, MethodMatch
+from lockwarden.core.sources.cli_config.parser.settings import Setting
 from lockwarden.core.values import ProviderAddress
 
 _MAX_REPOSITORIES: Final = 50

@@ -30,7 +30,7 @@ class HookCommand(Command):
         return super().parse_args(ctx, args)
 
     def invoke(self, ctx: click.Context) -> object:
-        from lockwarden.core.git.sharing import share_git_results
+        from lockwarden.core.workspace.git.sharing import share_git_results
 
         with share_git_results():
             return super().invoke(ctx)

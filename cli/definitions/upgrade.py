@@ -46,7 +46,7 @@ class _Upgrade(Command):
 def _explain_misplaced_argument(name: str, providers: list[str], choices: str) -> None:
     """Raise InputError with the form that works, if the argument that names no provider is a path or a version."""
     from lockwarden.core.values.errors import InputError
-    from lockwarden.core.values.shell_words import quote_word
+    from lockwarden.core.values.text.shell_words import quote_word
 
     if is_path_argument(name):
         hint = f"name a provider first, as in `lockwarden upgrade PROVIDER {quote_word(name)}`"

@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.system.environment import get_environ
 from lockwarden.core.system.watching import InputWatch
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.state.branch_queue import BranchQueue, BranchVerdict, Destination, LoadedBranches, OpenBranch
 from lockwarden.tui.state.ports import LoadRequest, LoadResult, ReviewSetup
@@ -21,7 +21,7 @@ if TYPE_CHECKING:  # Most sessions open no branch, so the code for that is impor
     from lockwarden.core.commands.branch_review.checkout import BranchCheckout
     from lockwarden.core.commands.branch_review.listing import ListedBranch
     from lockwarden.core.commands.branch_review.relocation import Relocation
-    from lockwarden.core.git.repository import Repository
+    from lockwarden.core.workspace.git.repository import Repository
 
 
 class BranchSession:

@@ -10,11 +10,11 @@ from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.authentication.evidence.events import ignore_event
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.review import Review, SelectPackages
-from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
+from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.errors import UnknownRevisionError
 
 
@@ -52,14 +52,14 @@ class RepositoryOnDisk:
         return await add_evidence(reviews, select, collector, self._choose(sources), self._runtime, ignore_event)
 
     async def advise(self, reviews: Sequence[Review], sources: tuple[SourceSpec, ...], base: str) -> list[Review]:
-        from lockwarden.core.commands.advice import add_advice
+        from lockwarden.core.commands.advice.run import add_advice
 
         options = self._choose(sources).with_base(base)
         finder = self._create_finder(options)
         results = (FileResult(path=review.lock_file.path, review=review) for review in reviews)
         files = await asyncio.to_thread(add_advice, results, finder)
         if any(review.adds_hashes for review in reviews):
-            from lockwarden.core.commands.check_steps.added_replacements import check_added_packages
+            from lockwarden.core.commands.check.added_replacements import check_added_packages
 
             with suppress(UnknownRevisionError):  # There is no commit yet.
                 files = await check_added_packages(files, finder.with_base(base or "HEAD"), options, self._runtime)

@@ -12,16 +12,16 @@ from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.commands.check import weigh_change
-from lockwarden.core.commands.check_steps.check_run import CheckRun
-from lockwarden.core.commands.check_steps.plan import plan_check
-from lockwarden.core.commands.check_steps.rule_comparison import add_outcomes
-from lockwarden.core.commands.loading import Selection
-from lockwarden.core.git.sharing import share_git_results
+from lockwarden.core.commands.check.check_run import CheckRun
+from lockwarden.core.commands.check.plan import plan_check
+from lockwarden.core.commands.check.rule_comparison import add_outcomes
+from lockwarden.core.commands.check.run import weigh_change
+from lockwarden.core.commands.loading.state import Selection
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.model.rule_comparison import RuleComparison
 from lockwarden.core.system.blocking import run_stoppable
-from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
+from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules
+from lockwarden.core.workspace.git.sharing import share_git_results
 
 _CANCEL_POLL_SECONDS: Final = 0.1
 

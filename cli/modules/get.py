@@ -11,8 +11,8 @@ from lockwarden.cli.shared.interruption import report_written_paths
 from lockwarden.cli.shared.output import print_diagnostic, print_styled
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
+from lockwarden.core.audit.modules.get import DownloadedModule, get_module, parse_download_source
 from lockwarden.core.audit.settings.options import RawOptions
-from lockwarden.core.module_audit.get import DownloadedModule, get_module, parse_download_source
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode, get_error_exit_code
 from lockwarden.core.values import Client

@@ -16,8 +16,8 @@ from lockwarden.cli.shared.cluster_options import parse_cluster_options
 from lockwarden.cli.shared.interruption import report_written_paths
 from lockwarden.cli.shared.output import print_diagnostic, write_stdout
 from lockwarden.cli.shared.signals import run_interruptible
-from lockwarden.core.backfill.apply import apply_journal
-from lockwarden.core.backfill.journals import (
+from lockwarden.core.extras.backfill.apply import apply_journal
+from lockwarden.core.extras.backfill.journals import (
     JournalWriter,
     clear_scratch,
     create_journal,
@@ -25,18 +25,18 @@ from lockwarden.core.backfill.journals import (
     reject_tracked_journal,
     require_journals,
 )
-from lockwarden.core.backfill.metadata_files import MetadataPath, find_metadata_files, read_metadata_bytes
-from lockwarden.core.backfill.runner import BackfillProgress, RunBudget
-from lockwarden.core.backfill.settings import WorkRuntime, WorkSettings
-from lockwarden.core.http.rate_limits import HostLimits
-from lockwarden.core.registry_metadata.journal_lines import JournalLine, State
-from lockwarden.core.registry_metadata.model import read_metadata
-from lockwarden.core.registry_metadata.plan import FillCounts, Plan, Planner, parse_shard
+from lockwarden.core.extras.backfill.metadata.journal_lines import JournalLine, State
+from lockwarden.core.extras.backfill.metadata.model import read_metadata
+from lockwarden.core.extras.backfill.metadata.plan import FillCounts, Plan, Planner, parse_shard
+from lockwarden.core.extras.backfill.metadata_files import MetadataPath, find_metadata_files, read_metadata_bytes
+from lockwarden.core.extras.backfill.runner import BackfillProgress, RunBudget
+from lockwarden.core.extras.backfill.settings import WorkRuntime, WorkSettings
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
+from lockwarden.core.sources.http.rate_limits import HostLimits
 from lockwarden.core.system.environment import get_environ, get_proxies, get_utc_now
 from lockwarden.core.values.errors import InputError, MetadataError
-from lockwarden.core.values.urls import normalise_host
+from lockwarden.core.values.urls.parsing import normalise_host
 
 STEPS: Final = ("plan", "run", "apply")
 MODES: Final = ("minimal", "canonical")
@@ -230,8 +230,8 @@ async def _process_packages(
     budget: RunBudget,
     report: Callable[[BackfillProgress], None],
 ) -> None:
-    from lockwarden.core.backfill.pipeline import open_pipeline
-    from lockwarden.core.backfill.runner import run_backfill
+    from lockwarden.core.extras.backfill.pipeline import open_pipeline
+    from lockwarden.core.extras.backfill.runner import run_backfill
 
     cluster = parse_cluster_options(options.workers, options.scheduler)
     if cluster is None:
@@ -239,7 +239,7 @@ async def _process_packages(
             await run_backfill(engine, progress, journal, budget, report)
         return
     from lockwarden.cli.shared.cluster_tasks import TASKS
-    from lockwarden.core.backfill.cluster.connection import open_backfill_cluster
+    from lockwarden.core.extras.backfill.cluster.connection import open_backfill_cluster
 
     async with open_backfill_cluster(settings, TASKS, replace(cluster, scratch=runtime.scratch)) as engine:
         await run_backfill(engine, progress, journal, budget, report)

@@ -7,8 +7,8 @@ from contextlib import contextmanager
 from typing import Final
 
 from lockwarden.cli.shared.output import print_diagnostic
-from lockwarden.core.backfill.runner import BackfillProgress
-from lockwarden.core.values.amounts import format_count, format_size
+from lockwarden.core.extras.backfill.runner import BackfillProgress
+from lockwarden.core.values.text.amounts import format_count, format_size
 
 _LOG_INTERVAL_SECONDS: Final = 30.0
 

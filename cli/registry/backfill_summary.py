@@ -4,11 +4,11 @@ from collections.abc import Iterator
 from typing import Final
 
 from lockwarden.cli.registry.backfill_progress import format_backfill_duration
-from lockwarden.core.backfill.apply import ApplyResult
-from lockwarden.core.backfill.runner import BackfillProgress
-from lockwarden.core.registry_metadata.journal_lines import State
-from lockwarden.core.registry_metadata.plan import FillCounts, Plan
-from lockwarden.core.values.amounts import format_count, format_size
+from lockwarden.core.extras.backfill.apply import ApplyResult
+from lockwarden.core.extras.backfill.metadata.journal_lines import State
+from lockwarden.core.extras.backfill.metadata.plan import FillCounts, Plan
+from lockwarden.core.extras.backfill.runner import BackfillProgress
+from lockwarden.core.values.text.amounts import format_count, format_size
 
 _MAX_LISTED: Final = 20
 _LIMIT_OPTIONS: Final = {"packages": "--max-packages", "bytes": "--max-bytes", "time": "--max-seconds"}

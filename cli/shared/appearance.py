@@ -7,7 +7,7 @@ from lockwarden.cli.shared.terminal_background import BackgroundQuery
 from lockwarden.cli.shared.theme_choice import SETTING, select_theme
 from lockwarden.core.audit.settings.user_settings import AUTO, UserSettings, suggest_choice
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.text.printable import escape_controls
 from lockwarden.tui.input.keymap import KeymapError, validate_keymap
 from lockwarden.tui.state.ports import Appearance
 from lockwarden.tui.terminal.theme import THEME_NAMES

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from lockwarden.cli.shared.signals import defer_signals
 from lockwarden.core.commands.branch_review.checkout import BranchCheckout, check_out_branch
-from lockwarden.core.git.repository import Repository
+from lockwarden.core.workspace.git.repository import Repository
 
 
 @contextmanager

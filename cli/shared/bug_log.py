@@ -8,7 +8,7 @@ from typing import Final
 
 from lockwarden.core import __version__
 from lockwarden.core.system.log import LOG
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.urls.source_redaction import redact_source
 
 _LIBRARIES: Final = ("httpx", "httpcore", "python-gnupg", "python-hcl2", "textual", "rich", "msgspec", "click")
 

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 from lockwarden.core.values.errors import InputError
 
 if TYPE_CHECKING:
-    from lockwarden.core.backfill.cluster.connection import ClusterConfig
-    from lockwarden.core.http.remote_workers import RemotePackageFetcher
-    from lockwarden.core.http.transport.settings import HttpSettings
+    from lockwarden.core.extras.backfill.cluster.connection import ClusterConfig
+    from lockwarden.core.sources.http.remote_workers import RemotePackageFetcher
+    from lockwarden.core.sources.http.transport.settings import HttpSettings
 
 
 def parse_cluster_options(workers: int | None, scheduler: str | None) -> ClusterConfig | None:
@@ -22,7 +22,7 @@ def parse_cluster_options(workers: int | None, scheduler: str | None) -> Cluster
         )
     if workers is None and scheduler is None:
         return None
-    from lockwarden.core.backfill.cluster.connection import ClusterConfig
+    from lockwarden.core.extras.backfill.cluster.connection import ClusterConfig
 
     return ClusterConfig(workers=workers, address=scheduler or "")
 
@@ -34,6 +34,6 @@ def build_worker_factory(
     if cluster is None:
         return None
     from lockwarden.cli.shared.cluster_tasks import TASKS
-    from lockwarden.core.backfill.cluster.connection import open_audit_cluster
+    from lockwarden.core.extras.backfill.cluster.connection import open_audit_cluster
 
     return lambda settings: open_audit_cluster(settings, TASKS, cluster, jobs=jobs)

@@ -6,10 +6,10 @@ from typing import Any, Final
 
 from lockwarden.cli.shared.process_tuning import block_unneeded_imports
 from lockwarden.core import __version__
-from lockwarden.core.backfill.cluster.audit_tasks import close_audit, hash_package_on_worker
-from lockwarden.core.backfill.cluster.runner import HOST_PAUSE_TOPIC, ClusterTasks
-from lockwarden.core.backfill.cluster.worker_pipelines import close_pipeline, pause_host, run_batch
-from lockwarden.core.backfill.settings import WorkRuntime
+from lockwarden.core.extras.backfill.cluster.audit_tasks import close_audit, hash_package_on_worker
+from lockwarden.core.extras.backfill.cluster.runner import HOST_PAUSE_TOPIC, ClusterTasks
+from lockwarden.core.extras.backfill.cluster.worker_pipelines import close_pipeline, pause_host, run_batch
+from lockwarden.core.extras.backfill.settings import WorkRuntime
 from lockwarden.core.system.environment import get_environ, get_proxies, get_utc_now
 
 

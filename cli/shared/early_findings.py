@@ -5,10 +5,10 @@ from contextlib import contextmanager, suppress
 from typing import Final
 
 from lockwarden.cli.shared.output import print_diagnostic
-from lockwarden.core.commands.check_steps.partial_check import PartialCheck, ProblemGroup
+from lockwarden.core.commands.check.partial_check import PartialCheck, ProblemGroup
 from lockwarden.core.reports.model.findings import LocatedFinding
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.problem_faults import RELEASE_MISMATCH
+from lockwarden.core.values.text.amounts import format_count
 
 _MAX_LINES: Final = 20
 """One cause, such as a wrong key, can fail hundreds of releases."""

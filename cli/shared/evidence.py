@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions, RawOptions
-from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
 from lockwarden.core.values.errors import InputError
 
 if TYPE_CHECKING:
@@ -23,7 +23,7 @@ def apply_evidence(
     """
     if raw_options.evidence is None:
         return None, options, runtime
-    from lockwarden.core.audit.bundle_files import EvidenceTrust, open_evidence, parse_max_age
+    from lockwarden.core.commands.bundle.opening import EvidenceTrust, open_evidence, parse_max_age
 
     mirrors = options.sources if raw_options.source else ()
     kinds = {spec.kind for spec in mirrors}

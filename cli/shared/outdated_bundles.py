@@ -4,8 +4,8 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from lockwarden.cli.shared.output import write_stderr, write_stdout
-from lockwarden.core.audit.committed_bundles import WrittenLockFile, describe_outdated_bundles
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.commands.bundle.committed import WrittenLockFile, describe_outdated_bundles
 from lockwarden.core.reports.text.report import join_escaped
 
 

@@ -14,11 +14,11 @@ import click
 if TYPE_CHECKING:
     from lockwarden.core.audit.settings.user_settings import UserSettings
     from lockwarden.core.commands.steps import Stopped
-    from lockwarden.core.evidence.source_answers import Problem
     from lockwarden.core.reports.model.result import SkippedPaths
     from lockwarden.core.reports.model.suggested_commands import RepeatedOptions
     from lockwarden.core.reports.text.styling import Page
-    from lockwarden.core.values.terminals import ColourMode, GlyphSet, OutputTarget
+    from lockwarden.core.values.problem import Problem
+    from lockwarden.core.values.text.terminals import ColourMode, GlyphSet, OutputTarget
     from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 COLOR_META_KEY = "lockwarden.colour"
@@ -57,7 +57,7 @@ def print_styled(text: str) -> None:
 def get_stdout_style() -> Page:
     from lockwarden.core.reports.text.styling import LineWidth, Page
     from lockwarden.core.system.environment import get_environ
-    from lockwarden.core.values.terminals import select_glyph_set, wants_colours
+    from lockwarden.core.values.text.terminals import select_glyph_set, wants_colours
 
     stream_info = inspect_stream(sys.stdout)
     environ = get_environ()
@@ -80,7 +80,7 @@ def measure_width(text: str) -> int:
 def inspect_stream(stream: TextIO | None) -> OutputTarget:
     import shutil
 
-    from lockwarden.core.values.terminals import OutputTarget
+    from lockwarden.core.values.text.terminals import OutputTarget
 
     if stream is None:
         return OutputTarget()
@@ -105,14 +105,14 @@ def apply_output_settings(settings: UserSettings) -> None:
 
 def _get_color_choice() -> ColourMode | None:
     """Return the value of `--color`, or of the setting if the option is absent."""
-    from lockwarden.core.values.terminals import ColourMode
+    from lockwarden.core.values.text.terminals import ColourMode
 
     value = _get_meta(COLOR_META_KEY)
     return None if value is None else ColourMode(value)
 
 
 def _get_glyph_choice() -> GlyphSet | None:
-    from lockwarden.core.values.terminals import GlyphSet
+    from lockwarden.core.values.text.terminals import GlyphSet
 
     value = _get_meta(_GLYPHS_META_KEY)
     return None if value is None else GlyphSet(value)
@@ -140,8 +140,8 @@ def _write(stream: TextIO | None, text: str) -> None:
 def print_diagnostic(message: str, *, hint: str = "", prefix: str = "lockwarden: error: ", excerpt: str = "") -> None:
     """Write a message, with an optional source excerpt and hint, to stderr."""
     from lockwarden.core.system.log import LOG
-    from lockwarden.core.values.printable import escape_log_line
-    from lockwarden.core.values.terminals import GlyphSet, convert_to_ascii
+    from lockwarden.core.values.text.printable import escape_log_line
+    from lockwarden.core.values.text.terminals import GlyphSet, convert_to_ascii
 
     LOG.info("%s%s", prefix, message)
     lines = [f"{prefix}{message}", *([excerpt] if excerpt else []), *([f"  hint: {hint}"] if hint else [])]
@@ -167,14 +167,14 @@ def print_stopped(stopped: Stopped) -> int:
 
 def is_stderr_colored() -> bool:
     from lockwarden.core.system.environment import get_environ
-    from lockwarden.core.values.terminals import wants_colours
+    from lockwarden.core.values.text.terminals import wants_colours
 
     return wants_colours(_get_color_choice(), get_environ(), inspect_stream(sys.stderr))
 
 
 def get_stderr_glyphs() -> GlyphSet:
     from lockwarden.core.system.environment import get_environ
-    from lockwarden.core.values.terminals import select_glyph_set
+    from lockwarden.core.values.text.terminals import select_glyph_set
 
     return select_glyph_set(_get_glyph_choice(), get_environ(), inspect_stream(sys.stderr))
 

@@ -10,10 +10,10 @@ from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.audit.process_runtime import build_guarded_runtime, prepare_cache
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
-from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.values import Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.origins import BY_DEFAULT
+from lockwarden.core.workspace.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 
 TRANSPORT_META_KEY: Final = "lockwarden.transport"
 """Where `lockwarden demo COMMAND` stores its simulated network in the Click context."""

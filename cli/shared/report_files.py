@@ -8,8 +8,8 @@ from msgspec import Struct
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.reports.model.limits import MAX_JSON_SIZE
 from lockwarden.core.system.output_files import write_output_file
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.text.amounts import format_count
 
 
 class ReportFile(Struct, frozen=True):

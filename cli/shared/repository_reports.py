@@ -5,10 +5,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from lockwarden.core import MANUAL_URL, __version__
-from lockwarden.core.git.paths import find_git_root
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.sarif import relativize_paths, render_sarif
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.workspace.git.paths import find_git_root
 
 
 def render_repository_report(result: RunResult, output_format: str) -> str:

@@ -12,7 +12,7 @@ from types import TracebackType
 from typing import Any, Final, Self
 
 from lockwarden.core.system.environment import get_environ
-from lockwarden.core.values.terminals import is_light_background
+from lockwarden.core.values.text.terminals import is_light_background
 
 _QUERY: Final = b"\x1b]11;?\x1b\\"
 """The xterm OSC 11 sequence."""

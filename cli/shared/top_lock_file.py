@@ -6,9 +6,9 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from lockwarden.cli.shared.output import print_diagnostic
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.values.text.amounts import format_count
+from lockwarden.core.values.text.shell_words import quote_word
 from lockwarden.core.workspace.layout.recursion import (
     WithoutLockFile,
     build_early_environment,

@@ -11,13 +11,13 @@ from lockwarden.cli.shared.output import apply_output_settings, print_diagnostic
 from lockwarden.core.audit.release_scope.requested_platforms import get_explicit_platforms
 from lockwarden.core.audit.settings.options import AuditOptions, RawOptions, parse_audit_options, parse_insecure_hosts
 from lockwarden.core.audit.settings.user_settings import MAX_BYTES, UserSettings, read_user_settings
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.reports.model.result import UsedSettings
 from lockwarden.core.system.environment import get_settings_path
 from lockwarden.core.system.project_files import read_project_file
 from lockwarden.core.values.errors import SettingsError
 from lockwarden.core.values.origins import UsedFile
 from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 NO_SETTINGS: Final = UserSettings()
 

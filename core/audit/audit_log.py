@@ -4,7 +4,7 @@ import os
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import Audit, SourceRef
+from lockwarden.core.authentication.evidence.source_answers import Audit, SourceRef
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.system import processes
 from lockwarden.core.system.log import LOG, ONCE, is_logging

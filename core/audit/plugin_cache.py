@@ -6,11 +6,12 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.cache.unpacked_packages import inspect_directory
-from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.sources.cache.unpacked_packages import inspect_directory
 from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.values.problem import Problem
 
 
 def check_plugin_cache(audit: Audit, locked: Collection[Hash], cache: Path) -> Audit:

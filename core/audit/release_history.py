@@ -6,13 +6,13 @@ from typing import Self
 
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
-from lockwarden.core.cache.package_files import RELEASES_DIRECTORY
-from lockwarden.core.cache.releases import CachedRelease, ReleaseCache
-from lockwarden.core.cache.user_key import KEY_FILE, UserKey
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.changes.other_versions import VersionHashes, collect_origin_hashes, collect_origin_signers
 from lockwarden.core.review.model.context import ReleaseState
+from lockwarden.core.sources.cache.package_files import RELEASES_DIRECTORY
+from lockwarden.core.sources.cache.releases import CachedRelease, ReleaseCache
+from lockwarden.core.sources.cache.user_key import KEY_FILE, UserKey
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values import ProviderAddress, Version
 
 

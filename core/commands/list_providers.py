@@ -11,13 +11,12 @@ from lockwarden.core.audit.plan import build_run_result, open_runners, plan_audi
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
-from lockwarden.core.commands.fix_steps.targets import load_with_modules
-from lockwarden.core.evidence.events import EventCallback, ignore_event
-from lockwarden.core.fix.model import FixTarget
-from lockwarden.core.fix.releases import Releases
-from lockwarden.core.fix.targets import load_targets
-from lockwarden.core.fix.versions.listed_releases import describe_release, query_sources
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.events import EventCallback, ignore_event
+from lockwarden.core.commands.fix.targets import load_with_modules
+from lockwarden.core.commands.repair_plans.model import FixTarget
+from lockwarden.core.commands.repair_plans.releases import Releases
+from lockwarden.core.commands.repair_plans.targets import load_targets
+from lockwarden.core.commands.repair_plans.versions.listed_releases import describe_release, query_sources
 from lockwarden.core.review.listing.model import (
     ListedRelease,
     ProviderList,
@@ -27,7 +26,8 @@ from lockwarden.core.review.listing.model import (
 )
 from lockwarden.core.review.listing.search import Search
 from lockwarden.core.system.shared_reads import SharedReads
-from lockwarden.core.tfconfig.requirements import ProviderRequirement
+from lockwarden.core.terraform.configuration.requirements import ProviderRequirement
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.discovery.lock_files import load_lock_file
 from lockwarden.core.workspace.discovery.unlocked_roots import find_unlocked_roots

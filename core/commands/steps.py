@@ -8,7 +8,7 @@ from msgspec import Struct
 from lockwarden.core.audit.batch import audit_files
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
-from lockwarden.core.commands.check_steps.check_run import StepRunner
+from lockwarden.core.commands.check.check_run import StepRunner
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile

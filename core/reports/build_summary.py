@@ -10,8 +10,8 @@ from lockwarden.core.review.contents.build_comparison import (
     ModuleChanges,
     has_other_checksum,
 )
-from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.go_builds import GoBuild, GoModule, MissingBuild
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 
 BUILD_HEADING: Final = "Build information (declared by the executables, not verified)"
 """Must accompany the other lines wherever they are shown."""

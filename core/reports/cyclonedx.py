@@ -16,9 +16,9 @@ from lockwarden.core.reports.model.json_text import Json, format_json
 from lockwarden.core.reports.model.release_groups import format_root
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.listing.inventory import InventoryRelease, PackageContents
-from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.go_builds import GoBuild, GoModule
 from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.text.amounts import summarize_names
 
 _DISCLAIMER: Final = "Each provider's executable declares its own Go modules. Lockwarden does not verify that list."
 _GO_RELEASE: Final = re.compile(r"(?P<minor>\d+\.\d+)(?P<patch>\.\d+)?(?:(?P<stage>beta|rc)(?P<number>\d+))?", re.ASCII)

@@ -14,7 +14,7 @@ from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.mirrors.selection import FillStatus
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Severity, Version
-from lockwarden.core.values.amounts import format_count, format_size, summarize_names
+from lockwarden.core.values.text.amounts import format_count, format_size, summarize_names
 
 _MAX_EXAMPLES = 3
 _LABELS = {

@@ -6,7 +6,7 @@ import html
 from typing import Final, NewType
 
 from lockwarden.core.reports.model.limits import truncate_text
-from lockwarden.core.values.printable import escape_ci_commands, escape_controls
+from lockwarden.core.values.text.printable import escape_ci_commands, escape_controls
 
 Html = NewType("Html", str)
 """Safe markup. Only this module may create it."""

@@ -5,12 +5,12 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import PackageFacts
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import PackageFacts
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.mirrors.installation import is_accepted_by_init
 from lockwarden.core.review.mirrors.roots import lacks_requirement
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.core.values.platforms import by_popularity
 

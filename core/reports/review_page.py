@@ -21,8 +21,8 @@ from lockwarden.core.reports.model.report import (
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.text.amounts import format_count
+from lockwarden.core.values.text.printable import escape_controls
 
 MAX_ROWS: Final = 20_000
 """The maximum number of hashes listed."""

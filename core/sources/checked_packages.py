@@ -6,8 +6,8 @@ from typing import Protocol
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.events import EventCallback, PackageChecked, PackageProgress
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, format_source
+from lockwarden.core.authentication.evidence.events import EventCallback, PackageChecked, PackageProgress
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, format_source
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values import Platform, ProviderAddress, Version
 

@@ -7,10 +7,10 @@ bugs raise exceptions.
 from collections.abc import Mapping, Sequence
 from typing import Protocol, runtime_checkable
 
-from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.events import EventCallback
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceRef, SourceResult
+from lockwarden.core.authentication.keys.signing_keys import SignatureReport
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
-from lockwarden.core.values.signing_keys import SignatureReport
 
 
 class OpenRelease(Protocol):

@@ -4,19 +4,19 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.left_out_origin import LeftOutOrigin
-from lockwarden.core.evidence.source_answers import (
+from lockwarden.core.authentication.evidence.left_out_origin import LeftOutOrigin
+from lockwarden.core.authentication.evidence.source_answers import (
     ListedVersions,
     Outcome,
     PackageFacts,
-    Problem,
     SourceRef,
     SourceResult,
     Unlisted,
 )
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Severity, Version
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import NotThereError, SourceError, Stage
+from lockwarden.core.values.problem import Problem
 
 _NO_CLAIMS: Final[Mapping[Platform, frozenset[Hash]]] = MappingProxyType({})
 

@@ -3,12 +3,12 @@
 from collections.abc import Sequence
 from typing import Final
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import Outcome, SourceRef
+from lockwarden.core.authentication.evidence.events import EventCallback
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.values import Action, Hint, Platform, ProblemCode, ProviderAddress, Version
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
 _OFFLINE_REASON: Final = "network access is disabled by `--offline`"

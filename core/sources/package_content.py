@@ -8,13 +8,13 @@ from datetime import datetime
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.archives.facts import ArchiveFacts
-from lockwarden.core.archives.oddities import Oddity, OddityCode
-from lockwarden.core.cache.package_metadata import InspectedPackage
-from lockwarden.core.evidence.observations import Basis, ComputedLocally
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.authentication.archives.facts import ArchiveFacts
+from lockwarden.core.authentication.archives.oddities import Oddity, OddityCode
+from lockwarden.core.authentication.evidence.observations import Basis, ComputedLocally
+from lockwarden.core.sources.cache.package_metadata import InspectedPackage
 from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
-from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.shell_words import quote_word
 
 _LOCKWARDEN_LIMITS: Final = frozenset({OddityCode.TOO_LARGE, OddityCode.TOO_MANY_MEMBERS, OddityCode.RATIO})
 """Anomalies that stop Lockwarden but might not stop Terraform."""

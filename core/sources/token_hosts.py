@@ -4,8 +4,8 @@ from collections.abc import Callable, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.events import EventCallback
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceRef, SourceResult
 from lockwarden.core.sources.interface import OpenRelease, ProbingRelease, ReleaseWithPlatformMetadata, VersionedSource
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 

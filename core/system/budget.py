@@ -13,8 +13,8 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.values import Hash, ProblemCode
-from lockwarden.core.values.amounts import format_count, format_seconds
 from lockwarden.core.values.errors import NoAnswerError, Stage
+from lockwarden.core.values.text.amounts import format_count, format_seconds
 
 _HINT: Final = "report this to the registry or mirror administrator. Normal releases are far below this limit"
 _MIB: Final = 1024 * 1024

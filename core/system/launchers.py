@@ -12,7 +12,7 @@ from typing import Final
 
 from lockwarden.core.system.processes import find_program, start_program
 from lockwarden.core.values.errors import ToolError
-from lockwarden.core.values.web_links import web_link
+from lockwarden.core.values.urls.web_links import web_link
 
 _EDITOR_VARIABLES: Final = ("VISUAL", "EDITOR")
 _FALLBACK_EDITORS: Final = ("vi", "nano")

@@ -13,10 +13,10 @@ from typing import Any, Final
 
 from lockwarden.core.system.device_paths import is_device_directory
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.path_secrets import hide_path_secrets
-from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.secret import hide_secrets, list_secret_values
-from lockwarden.core.values.source_redaction import has_secret_name, redact_source
+from lockwarden.core.values.text.printable import escape_controls
+from lockwarden.core.values.urls.path_secrets import hide_path_secrets
+from lockwarden.core.values.urls.source_redaction import has_secret_name, redact_source
 
 LOG_VARIABLE: Final = "LOCKWARDEN_LOG"
 LOG: Final = logging.getLogger("lockwarden")

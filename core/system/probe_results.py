@@ -1,4 +1,4 @@
-"""Remember which hosts responded to `core/http/reachability.py`. This module does not load the HTTP client."""
+"""Remember which hosts responded to `core/sources/http/reachability.py`. This module does not load the HTTP client."""
 
 import time
 from collections.abc import Callable

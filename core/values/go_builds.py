@@ -5,7 +5,7 @@ An executable declares all of this about itself, and nothing verifies it. It mus
 
 from msgspec import Struct
 
-from lockwarden.core.values.labels import LabelledEnum
+from lockwarden.core.values.text.labels import LabelledEnum
 
 
 class GoModule(Struct, frozen=True, kw_only=True):

@@ -16,21 +16,21 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
-from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.changes.comparison import Comparison, select_accepted_sides
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.precedents import Precedents, Release, identify_release
 from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.core.values import Client, Hash, ProviderAddress
 from lockwarden.core.values.errors import GitError, ToolError, UnknownRevisionError
 from lockwarden.core.values.versions import Version
 from lockwarden.core.workspace.repositories import Repositories
 
 if TYPE_CHECKING:
-    from lockwarden.core.git.model import PushSides
     from lockwarden.core.workspace.baseline.baselines import Baseline, BaselineCache
     from lockwarden.core.workspace.baseline.history import HistoryCache
+    from lockwarden.core.workspace.git.model import PushSides
 
 type FindPrecedents = Callable[[Iterable[LockedProvider]], dict[Release, Precedents] | None]
 
@@ -81,7 +81,7 @@ class GitHistory(Struct, frozen=True, kw_only=True):
 
     def choose_base(self, path: Path) -> str:
         """Return the base, or else the revision that a plain `check` would compare a file with. Raises GitError."""
-        from lockwarden.core.git.automatic_base import choose_base
+        from lockwarden.core.workspace.git.automatic_base import choose_base
 
         if self.base:
             return self.base
@@ -174,8 +174,8 @@ class GitHistory(Struct, frozen=True, kw_only=True):
             raise
 
     def _load_committed_side(self, lock_file: LockFile) -> BaseSide | None:
-        from lockwarden.core.git.revisions import is_head_unborn
         from lockwarden.core.workspace.baseline.moved_roots import read_old_lock_file
+        from lockwarden.core.workspace.git.revisions import is_head_unborn
 
         path = Path(lock_file.path)
         repository = self.repositories.find(path)
@@ -240,9 +240,9 @@ class GitHistory(Struct, frozen=True, kw_only=True):
         self, address: ProviderAddress, path: Path, context: ReviewContext
     ) -> tuple[list[LockedProvider], list[LockedProvider]] | None:
         """Return the provider's entries at the base, and on the long-lived branches. Return None without a commit."""
-        from lockwarden.core.git.automatic_base import list_reviewed_branches
         from lockwarden.core.workspace.baseline.exempt_roots import SignerQuestion
         from lockwarden.core.workspace.baseline.locked_releases import list_locked_releases
+        from lockwarden.core.workspace.git.automatic_base import list_reviewed_branches
 
         question = SignerQuestion(address=address, policy=context.policy, today=context.today)
         with suppress(GitError, ToolError):

@@ -3,10 +3,10 @@
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
-from lockwarden.core.git.untrusted_paths import UntrustedPaths, reject_untrusted_program
-from lockwarden.core.signatures.verify import find_gpg
+from lockwarden.core.authentication.gpg.verify import find_gpg
 from lockwarden.core.system.environment import get_environ
 from lockwarden.core.values.errors import ToolError
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths, reject_untrusted_program
 
 
 def find_allowed_gpg(environ: Mapping[str, str], paths: Iterable[str]) -> Path:

@@ -12,16 +12,16 @@ from contextlib import suppress
 from pathlib import PurePosixPath
 from typing import Final, NamedTuple
 
-from lockwarden.core.git.changed_paths import FileChange, LoggedCommit, list_all_changes
-from lockwarden.core.git.executable import Git
-from lockwarden.core.git.objects import read_object, resolve_commit_id
-from lockwarden.core.git.revisions import is_shallow
-from lockwarden.core.git.trees import find_tree_file
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.lockfile.other_files import Entries, read_entries
 from lockwarden.core.review.model.hash_commits import HashCommit
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.other_files import Entries, read_entries
 from lockwarden.core.values import Hash, ProviderAddress
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.git.changed_paths import FileChange, LoggedCommit, list_all_changes
+from lockwarden.core.workspace.git.executable import Git
+from lockwarden.core.workspace.git.objects import read_object, resolve_commit_id
+from lockwarden.core.workspace.git.revisions import is_shallow
+from lockwarden.core.workspace.git.trees import find_tree_file
 
 _DEPTHS: Final = (200, 10_000)
 """How many first-parent commits each search covers. Most bad hashes are recent, and a long history is slow to read."""

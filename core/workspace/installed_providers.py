@@ -8,8 +8,8 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.system.on_demand import demand
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values import ProviderAddress
 
 VENDORED_MIRROR: Final = Path("terraform.d", "plugins")

@@ -7,23 +7,23 @@ from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 
-from lockwarden.core.git.listing import ListedFile, list_commit_files, list_tracked_files
-from lockwarden.core.git.model import ObjectKind
-from lockwarden.core.git.objects import compute_object_id, read_all_blobs
-from lockwarden.core.git.repository import Repository
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.lockfile.other_files import read_entries
-from lockwarden.core.lockfile.read import MAX_BYTES
-from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.replacements.model import LockRecord, select_package_hashes
 from lockwarden.core.review.replacements.served import select_zh
 from lockwarden.core.system.safe_open import read_regular_file
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.terraform.lockfile.other_files import read_entries
+from lockwarden.core.terraform.lockfile.read import MAX_BYTES
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.errors import GitError, LockFileError, UnknownRevisionError
 from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
 from lockwarden.core.workspace.baseline.history import find_last_readable
 from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_bytes
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
+from lockwarden.core.workspace.git.listing import ListedFile, list_commit_files, list_tracked_files
+from lockwarden.core.workspace.git.model import ObjectKind
+from lockwarden.core.workspace.git.objects import compute_object_id, read_all_blobs
+from lockwarden.core.workspace.git.repository import Repository
 
 _Contents = Mapping[str, bytes]
 """Lock files by their absolute path."""

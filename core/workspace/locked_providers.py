@@ -4,12 +4,12 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
-from lockwarden.core.git.repository import Repository
-from lockwarden.core.lockfile.other_files import read_entries
+from lockwarden.core.terraform.lockfile.other_files import read_entries
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import LockFileError
 from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_bytes
 from lockwarden.core.workspace.files.tracked_lock_files import search_tree
+from lockwarden.core.workspace.git.repository import Repository
 from lockwarden.core.workspace.lock_records import read_commit_lock_files
 from lockwarden.core.workspace.repositories import Repositories
 

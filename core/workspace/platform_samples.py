@@ -9,9 +9,9 @@ from operator import itemgetter
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.lockfile.other_files import read_entries
 from lockwarden.core.review.changes.precedents import Release, identify_release
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.terraform.lockfile.other_files import read_entries
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import MAX_CHOSEN_PLATFORMS
 from lockwarden.core.workspace.context_finder import ContextFinder

@@ -5,16 +5,16 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from lockwarden.core.approvals.model import Approvals, DocumentVerdict
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.system.project_files import save_project_file
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.trust.approvals.model import Approvals, DocumentVerdict
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.approvals_files import load_local_approvals, locate_approvals, save_approvals
 from lockwarden.core.workspace.files.effective_approvals import evaluate_optional_signature
 
 if TYPE_CHECKING:
-    from lockwarden.core.git.model import PastRevision, Suggestion
+    from lockwarden.core.workspace.git.model import PastRevision, Suggestion
 
 
 class ProjectStore:
@@ -31,7 +31,7 @@ class ProjectStore:
 
     def get_identity(self, lock_file: LockFile) -> str:
         """Return the user's Git identity, or an empty string if it is not configured."""
-        from lockwarden.core.git.identity import read_git_identity
+        from lockwarden.core.workspace.git.identity import read_git_identity
 
         return read_git_identity(Path(lock_file.path).parent.resolve(), self._finder.environ)
 

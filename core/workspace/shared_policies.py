@@ -6,9 +6,9 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
-from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.trust.policy.model import combine_policies
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.layout.roots import format_path_from
 

@@ -13,14 +13,14 @@ from pathlib import Path
 from builders.stored_packages import receive
 from servers.crash_injection import Work, kill_at_each_step
 
-from lockwarden.core.backfill.apply import apply_journal
-from lockwarden.core.backfill.journals import JournalWriter, read_journals
-from lockwarden.core.backfill.metadata_files import find_metadata_files
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.cache.user_key import KEY_FILE, UserKey
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.registry_metadata.journal_lines import read_journal
+from lockwarden.core.extras.backfill.apply import apply_journal
+from lockwarden.core.extras.backfill.journals import JournalWriter, read_journals
+from lockwarden.core.extras.backfill.metadata.journal_lines import read_journal
+from lockwarden.core.extras.backfill.metadata_files import find_metadata_files
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.system.project_files import save_project_file
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 
 LINK = "link"

@@ -17,16 +17,16 @@ from builders.thorough import THOROUGH
 from servers.installed import COMMAND_TIMEOUT
 from servers.warm import start_forked
 
-from lockwarden.core.cache.maintenance import clear_metadata, clear_packages
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.cache.user_key import KEY_FILE, UserKey
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.policy.edit import with_signing_key
-from lockwarden.core.policy.model import NO_POLICY
-from lockwarden.core.policy.read import read_policy
-from lockwarden.core.registry_metadata.journal_lines import JournalLine, State, encode_journal_line
-from lockwarden.core.registry_metadata.model import compute_package_key
+from lockwarden.core.extras.backfill.metadata.journal_lines import JournalLine, State, encode_journal_line
+from lockwarden.core.extras.backfill.metadata.model import compute_package_key
+from lockwarden.core.sources.cache.maintenance import clear_metadata, clear_packages
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.system.project_files import save_project_file
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.trust.policy.edit import with_signing_key
+from lockwarden.core.trust.policy.model import NO_POLICY
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file

@@ -5,8 +5,7 @@ import hashlib
 from collections.abc import Iterable
 from datetime import UTC, datetime
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.observations import (
+from lockwarden.core.authentication.evidence.observations import (
     Basis,
     ComputedLocally,
     Document,
@@ -18,8 +17,8 @@ from lockwarden.core.evidence.observations import (
     ReportedByTrustedMirror,
     SignedBy,
 )
-from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.evidence.source_answers import (
+from lockwarden.core.authentication.evidence.seen_signatures import SeenSignature
+from lockwarden.core.authentication.evidence.source_answers import (
     Audit,
     HashList,
     Outcome,
@@ -28,12 +27,19 @@ from lockwarden.core.evidence.source_answers import (
     SourceRef,
     SourceResult,
 )
+from lockwarden.core.authentication.keys.schemes import (
+    EvidenceState,
+    SignatureScheme,
+    SignedDocument,
+    SignedKind,
+    Signer,
+)
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme, SignedDocument, SignedKind, Signer
-from lockwarden.core.values.signing_keys import SignatureState
 from lockwarden.core.values.versions import Version
 
 LINUX = Platform("linux", "amd64")

@@ -6,11 +6,11 @@ from fakes.other_roots import without_other_roots
 
 from builders.audits import LINUX
 from builders.reading import SECOND_READER
-from lockwarden.core.conflicts.merge import MergeChoices
-from lockwarden.core.conflicts.resolution import Resolution, ResolvedFile, resolve_conflict
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, parse_conflict
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.extras.conflicts.merge import MergeChoices
+from lockwarden.core.extras.conflicts.resolution import Resolution, ResolvedFile, resolve_conflict
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.conflict_sides import ConflictedLockFile, parse_conflict
 from lockwarden.core.values.clients import ClientSettings
 
 PATH = "infra/.terraform.lock.hcl"

@@ -14,12 +14,12 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from msgspec.structs import replace
 
 from builders.audits import MIRROR, audit, make_source_result
-from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.policy.applied_policy import apply_policy
-from lockwarden.core.policy.model import OtherKey, Policy, Rule
-from lockwarden.core.signing.cosign.parsing import parse_signature_layer, parse_sigstore_bundle
+from lockwarden.core.authentication.cosign.parsing import parse_signature_layer, parse_sigstore_bundle
+from lockwarden.core.authentication.evidence.seen_signatures import SeenSignature
+from lockwarden.core.authentication.keys.schemes import SignatureScheme, SignedDocument, SignedKind
+from lockwarden.core.trust.policy.applied_policy import apply_policy
+from lockwarden.core.trust.policy.model import OtherKey, Policy, Rule
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.signature_schemes import SignatureScheme, SignedDocument, SignedKind
 
 BUNDLE_TYPE = "application/vnd.dev.sigstore.bundle.v0.3+json"
 SIMPLE_TYPE = "application/vnd.dev.cosign.simplesigning.v1+json"

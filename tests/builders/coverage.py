@@ -4,10 +4,10 @@ from msgspec.structs import replace
 
 from builders.audits import LINUX, audit, h1, package, zh
 from builders.run_results import locked
-from lockwarden.core.coverage.cells import compute_coverage
-from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
-from lockwarden.core.evidence.observations import Basis
-from lockwarden.core.evidence.source_answers import PackageFacts, SourceKind, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.observations import Basis
+from lockwarden.core.authentication.evidence.source_answers import PackageFacts, SourceKind, SourceRef, SourceResult
+from lockwarden.core.review.coverage.cells import compute_coverage
+from lockwarden.core.review.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

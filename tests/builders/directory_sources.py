@@ -10,10 +10,10 @@ from typing import Any
 from servers.golden import WORLD
 
 from builders.zips import plain
-from lockwarden.core.cache.local_packages import StoreLimits
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent, ignore_event
-from lockwarden.core.evidence.source_answers import PackageFacts, SourceKind, SourceResult
+from lockwarden.core.authentication.evidence.events import AuditEvent, ignore_event
+from lockwarden.core.authentication.evidence.source_answers import PackageFacts, SourceKind, SourceResult
+from lockwarden.core.sources.cache.local_packages import StoreLimits
+from lockwarden.core.sources.cache.packages import PackageStore
 from lockwarden.core.sources.interface import Source
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.local.unpacked import UnpackedProvidersSource

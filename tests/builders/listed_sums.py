@@ -1,10 +1,10 @@
 """Extract observations and problems from SHA256SUMS files."""
 
-from lockwarden.core.evidence.observations import ReportedByRegistry, SignedBy
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.authentication.evidence.observations import ReportedByRegistry, SignedBy
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums_observations import find_conflicting_files, iter_sums_observations
 from lockwarden.core.sources.registry.sums_problems import find_sums_problems
+from lockwarden.core.values.problem import Problem
 
 MANIFEST = "terraform-provider-widget_1.0.0_manifest.json"
 FOREIGN = "terraform-provider-other_1.0.0_linux_amd64.zip"

@@ -3,7 +3,7 @@
 import pytest
 
 from builders.reading import parse
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import LockFileInvalidError

@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
+from lockwarden.core.authentication.keys.signing_keys import SignatureReport
 from lockwarden.core.sources.interface import SignatureVerifierPort
-from lockwarden.core.values.signing_keys import SignatureReport
 
 
 class MemoizingVerifier:

@@ -12,12 +12,12 @@ from servers.golden import WORLD, GoldenWorld
 from servers.https import HttpsServer
 from servers.memory_transport import MemoryTransport, get_transport
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent, ignore_event
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceResult
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.host_tokens import find_no_credentials
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.authentication.evidence.events import AuditEvent, ignore_event
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, SourceResult
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.host_tokens import find_no_credentials
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings

@@ -3,9 +3,9 @@
 from datetime import UTC, datetime
 from pathlib import Path
 
-from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.modules.model.calls import ModuleCall, describe_call
-from lockwarden.core.tfconfig.blocks.calls import extract_calls
+from lockwarden.core.review.modules.model.calls import ModuleCall, describe_call
+from lockwarden.core.terraform.configuration.blocks.calls import extract_calls
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 

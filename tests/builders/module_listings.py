@@ -1,10 +1,10 @@
 """A sample module listing for the tests of every report format."""
 
 from builders.module_calls import extract_module_calls
-from lockwarden.core.modules.model.installed import InstalledState
-from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
-from lockwarden.core.tfconfig.parsing.syntax import SourceFile
+from lockwarden.core.review.modules.model.installed import InstalledState
+from lockwarden.core.review.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
+from lockwarden.core.terraform.configuration.parsing.native_parser import parse_native_body
+from lockwarden.core.terraform.configuration.parsing.syntax import SourceFile
 from lockwarden.core.values.clients import Client
 
 TEXT = """

@@ -17,17 +17,18 @@ from builders.audits import (
     zh_list,
 )
 from builders.run_results import KEY, SIGNATURE, locked, review_entries
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
-from lockwarden.core.organisation.reports.result import OrganisationResult, RepositoryFile, RepositoryResult
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.authentication.keys.signing_keys import KeySeen
+from lockwarden.core.extras.organisation.reports.result import OrganisationResult, RepositoryFile, RepositoryResult
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.core.values.versions import Version
 
 LINUX_ZH, DARWIN_ZH = zh(str(LINUX)), zh(str(DARWIN))

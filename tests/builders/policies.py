@@ -20,13 +20,13 @@ from builders.audits import (
     zh_list,
 )
 from builders.audits import h1 as h1_of
-from lockwarden.core.approvals.model import Approval
-from lockwarden.core.approvals.verdicts import ApprovalVerdict
-from lockwarden.core.evidence.observations import Document, Observation
-from lockwarden.core.evidence.source_answers import Audit, SourceResult
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule, TrustedKey, TrustedMirror
+from lockwarden.core.authentication.evidence.observations import Document, Observation
+from lockwarden.core.authentication.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.trust.approvals.model import Approval
+from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
+from lockwarden.core.trust.policy.model import Policy, PolicyRequirement, Rule, TrustedKey, TrustedMirror
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

@@ -30,12 +30,12 @@ from builders.audits import (
 )
 from builders.policies import DARWIN_SUMS, STRANGER, key, mirror, policy
 from builders.strategies import SEEDS, platforms
-from lockwarden.core.evidence.observations import ListShape, Observation, SignedBy
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceRef, SourceResult
-from lockwarden.core.policy.model import Policy, TrustedKey, TrustedMirror
+from lockwarden.core.authentication.evidence.observations import ListShape, Observation, SignedBy
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceRef, SourceResult
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
+from lockwarden.core.trust.policy.model import Policy, TrustedKey, TrustedMirror
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.signing_keys import SignatureState
 
 ABSENT: Final = "https://absent.example.test/"
 """Location of a mirror that is never among the sources."""

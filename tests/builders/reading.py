@@ -4,11 +4,11 @@ from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
 
-from lockwarden.core.lockfile import edit
-from lockwarden.core.lockfile import read as reading
-from lockwarden.core.lockfile.edit import HashChange
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.terraform.lockfile import edit
+from lockwarden.core.terraform.lockfile import read as reading
+from lockwarden.core.terraform.lockfile.edit import HashChange
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.workspace.files import lock_file_reading
 

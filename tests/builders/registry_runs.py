@@ -16,18 +16,18 @@ from servers.memory_transport import MemoryTransport, get_transport
 from servers.proxy import Proxy
 
 from builders.memoizing_verifier import MemoizingVerifier
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent
-from lockwarden.core.evidence.source_answers import Audit, SourceResult
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
+from lockwarden.core.authentication.evidence.events import AuditEvent
+from lockwarden.core.authentication.evidence.source_answers import Audit, SourceResult
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier, find_gpg
+from lockwarden.core.authentication.keys.signing_keys import SignatureReport
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.sources.interface import SignatureVerifierPort
 from lockwarden.core.sources.registry.source import RegistrySource
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.signing_keys import SignatureReport
 from lockwarden.core.values.versions import Version
 
 RECORDED_AT = datetime(2026, 11, 27, 23, 59, tzinfo=UTC)

@@ -6,16 +6,17 @@ from datetime import UTC, date, datetime
 from msgspec.structs import replace
 
 from builders.audits import ADDRESS, FINGERPRINT, VERSION
-from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals
-from lockwarden.core.approvals.verdicts import ApprovalVerdict
-from lockwarden.core.evidence.source_answers import Audit, Problem
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.policy.model import NO_POLICY, Policy, Rule, TrustedKey
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.trust.approvals.model import NO_APPROVALS, Approval, Approvals
+from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy, Rule, TrustedKey
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
 ALL_PROVIDERS = (ProviderPattern.parse("*/*/*"),)

@@ -1,8 +1,8 @@
 """Find the error that a review ranks first."""
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.severity import Severity
 
 

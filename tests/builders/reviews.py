@@ -4,10 +4,10 @@ from collections.abc import Iterable
 
 from builders.audits import ADDRESS, LINUX
 from builders.reading import parse
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

@@ -4,16 +4,8 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 
 from builders.audits import ADDRESS, FINGERPRINT, LINUX, ORIGIN, SIGNED_AT, SUMS, VERSION
-from lockwarden.core.evidence.source_answers import Audit, DocumentSignature
-from lockwarden.core.lockfile.model import LockedHash, LockedProvider, LockFile
-from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.review.review import Review
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.signing_keys import (
+from lockwarden.core.authentication.evidence.source_answers import Audit, DocumentSignature
+from lockwarden.core.authentication.keys.signing_keys import (
     Conclusion,
     ConclusionKind,
     KeyEvaluation,
@@ -21,6 +13,14 @@ from lockwarden.core.values.signing_keys import (
     KeyState,
     SignatureState,
 )
+from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockedHash, LockedProvider, LockFile
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
 KEY = KeySeen(

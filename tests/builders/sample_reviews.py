@@ -7,12 +7,13 @@ from builders.audits import ADDRESS, DARWIN, LINUX, ORIGIN, audit, h1, make_sour
 from builders.reading import parse
 from builders.review_contexts import approval, make_review_context, side
 from builders.run_results import KEY, SIGNATURE, locked, make_run_result, review_entries
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 

@@ -5,9 +5,15 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from builders.audits import h1, zh
-from lockwarden.core.evidence.events import EventCallback, PackageChecked
-from lockwarden.core.evidence.observations import Basis, ComputedLocally
-from lockwarden.core.evidence.source_answers import HashList, Outcome, PackageFacts, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.events import EventCallback, PackageChecked
+from lockwarden.core.authentication.evidence.observations import Basis, ComputedLocally
+from lockwarden.core.authentication.evidence.source_answers import (
+    HashList,
+    Outcome,
+    PackageFacts,
+    SourceRef,
+    SourceResult,
+)
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

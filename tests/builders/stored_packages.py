@@ -7,8 +7,8 @@ from collections.abc import AsyncIterator, Callable, Coroutine
 from pathlib import Path
 
 from builders.zips import Zip, plain
-from lockwarden.core.cache.local_packages import StoredPackage, StoreLimits
-from lockwarden.core.cache.packages import PackageStore
+from lockwarden.core.sources.cache.local_packages import StoredPackage, StoreLimits
+from lockwarden.core.sources.cache.packages import PackageStore
 from lockwarden.core.values.hashes import Hash
 
 PACKAGE = Zip(entries=plain()).bytes()

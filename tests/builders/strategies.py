@@ -27,13 +27,13 @@ from builders.audits import (
     zh,
     zh_list,
 )
-from lockwarden.core.evidence.dispositions import HashDisposition
-from lockwarden.core.evidence.observations import ListShape, Observation
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.dispositions import HashDisposition
+from lockwarden.core.authentication.evidence.observations import ListShape, Observation
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, PackageFacts, SourceRef, SourceResult
+from lockwarden.core.authentication.keys.schemes import EvidenceState, SignatureScheme, Signer
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme, Signer
-from lockwarden.core.values.signing_keys import SignatureState
 
 PLATFORMS: Final = (LINUX, DARWIN, WINDOWS)
 SEEDS: Final = ("one", "two")

@@ -3,8 +3,8 @@
 import asyncio
 from collections.abc import Sequence
 
-from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.signing_keys import SignatureReport
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.authentication.keys.signing_keys import SignatureReport
 
 
 def verify_now(

@@ -15,12 +15,12 @@ from conformance.recordings import DIRECTORY
 
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.scheduling.scheduler import AuditPlan, run_audit
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
-from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.authentication.evidence.events import ignore_event
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.review.coverage.chain import ChainVerdict, evaluate_install_chain
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.sources.interface import SignatureVerifierPort, Source
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource

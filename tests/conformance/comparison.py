@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from conformance.deviations import Aspect
 from conformance.recordings import Result
 
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
 

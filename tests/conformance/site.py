@@ -25,18 +25,18 @@ from servers.proxy import Proxy, run_proxy
 
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.scheduling.scheduler import AuditPlan, run_audit
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.host_tokens import CredentialsLookup, find_no_credentials
-from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.authentication.evidence.events import ignore_event
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier, find_gpg
 from lockwarden.core.review.model.decisions import Decisions, HashKey
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.host_tokens import CredentialsLookup, find_no_credentials
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.sources.interface import SignatureVerifierPort, Source
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash

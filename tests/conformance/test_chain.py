@@ -9,9 +9,9 @@ from builders.memoizing_verifier import MemoizingVerifier
 from builders.tables import table
 from conformance.chain_runs import ADDRESS, RUNS, ChainRun, ChainWorld
 
-from lockwarden.core.coverage.chain import ChainVerdict
-from lockwarden.core.coverage.outcomes import Installability
-from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier, find_gpg
+from lockwarden.core.review.coverage.chain import ChainVerdict
+from lockwarden.core.review.coverage.outcomes import Installability
 from lockwarden.core.values.clients import Client
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.packages import build_provider_package

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from conformance.config_home import RECORDED, Home
 
-from lockwarden.core.cli_config.method_selection import resolve_installation, serves_provider
+from lockwarden.core.sources.cli_config.method_selection import resolve_installation, serves_provider
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import CliConfigError
 from lockwarden.core.values.severity import Severity

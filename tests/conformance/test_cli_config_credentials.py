@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 from conformance.config_home import RECORDED, Home
 
-from lockwarden.core.cli_config.credentials.stores import create_oci_credential_store, create_token_store
-from lockwarden.core.cli_config.parser.settings import BasicCredential, TokenCredential
+from lockwarden.core.sources.cli_config.credentials.stores import create_oci_credential_store, create_token_store
+from lockwarden.core.sources.cli_config.parser.settings import BasicCredential, TokenCredential
 from lockwarden.core.values.errors import NoAnswerError
 from lockwarden.core.values.severity import Severity
 

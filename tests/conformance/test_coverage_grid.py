@@ -13,12 +13,12 @@ from servers.golden import WORLD, GoldenWorld
 from servers.https import Respond
 from servers.oci_registry import running_registry
 
-from lockwarden.core.coverage.cells import compute_coverage
-from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.oci.registry import OciClient
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.review.coverage.cells import compute_coverage
+from lockwarden.core.review.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
+from lockwarden.core.sources.oci.registry import OciClient
 from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
 from lockwarden.core.sources.registry.source import RegistrySource
 from lockwarden.core.values.clients import Client, ClientSettings

@@ -26,11 +26,11 @@ from servers.authority import Authority
 from servers.faults import STAGES
 from servers.journal import Request
 
-from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.http.retries import MAX_FREE_RETRIES
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.sources.http.retries import MAX_FREE_RETRIES
 from lockwarden.core.values.errors import Stage
 
 FATAL_STAGES = {

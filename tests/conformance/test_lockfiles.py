@@ -15,10 +15,10 @@ from builders.reading import edited, parse
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.edit import HashChange
-from lockwarden.core.lockfile.migration import moved_entries
-from lockwarden.core.lockfile.model import LockedHash, LockedProvider, LockFile
-from lockwarden.core.lockfile.render import render_lock_file
+from lockwarden.core.terraform.lockfile.edit import HashChange
+from lockwarden.core.terraform.lockfile.migration import moved_entries
+from lockwarden.core.terraform.lockfile.model import LockedHash, LockedProvider, LockFile
+from lockwarden.core.terraform.lockfile.render import render_lock_file
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import LockFileInvalidError

@@ -25,12 +25,12 @@ from servers.authority import Authority
 from servers.golden import WORLD
 from servers.oci_registry import running_registry
 
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.oci.registry import OciClient
 from lockwarden.core.review.review import Review
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
+from lockwarden.core.sources.oci.registry import OciClient
 from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.oci_templates import UriTemplate
 from lockwarden.core.values.severity import Severity

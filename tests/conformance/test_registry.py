@@ -28,10 +28,10 @@ from conformance.site import (
 )
 from servers.authority import Authority
 
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.review.review import Review
 from lockwarden.core.sources.registry.source import RegistrySource
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.severity import Severity
 

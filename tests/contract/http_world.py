@@ -7,13 +7,13 @@ from typing import Any
 import pytest
 from contract.faulty_server import FaultyServer, Reply
 
-from lockwarden.core.evidence.events import AuditEvent, RetryScheduled
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.host_tokens import CredentialsLookup, find_no_credentials
-from lockwarden.core.http.package_streams import PackageStream
-from lockwarden.core.http.retries import RetryBudget
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.authentication.evidence.events import AuditEvent, RetryScheduled
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.documents import HttpDocument
+from lockwarden.core.sources.http.host_tokens import CredentialsLookup, find_no_credentials
+from lockwarden.core.sources.http.package_streams import PackageStream
+from lockwarden.core.sources.http.retries import RetryBudget
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 
 Run = Callable[..., None]

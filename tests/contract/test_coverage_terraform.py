@@ -29,15 +29,15 @@ from servers.environment import environment
 from servers.https import make_world_handler
 from servers.terraform import Workspace, render_mirror_config
 
-from lockwarden.core.coverage.cells import compute_coverage
-from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
-from lockwarden.core.evidence.source_answers import SourceKind
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier, find_gpg
+from lockwarden.core.review.coverage.cells import compute_coverage
+from lockwarden.core.review.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.local.unpacked import UnpackedProvidersSource
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
 from lockwarden.core.sources.registry.source import RegistrySource
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.demo.keys import KeyMaker
 

@@ -21,8 +21,8 @@ from servers.terraform import Workspace, render_mirror_config
 
 from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
 from lockwarden.cli.shared.audits import run_audits
-from lockwarden.core.archives.go_build_info import read_go_build
 from lockwarden.core.audit.batch import collect_audits
+from lockwarden.core.authentication.archives.go_build_info import read_go_build
 from lockwarden.core.reports.json.explanation import render_explanation_json
 from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.json.report import render_json_report

@@ -10,7 +10,7 @@ from builders.go_executables import build, executable, module
 from fakes.git_commands import git
 from msgspec.structs import replace
 
-from lockwarden.core.archives.go_build_info import read_go_build
+from lockwarden.core.authentication.archives.go_build_info import read_go_build
 from lockwarden.core.values.go_builds import GoBuild
 
 pytestmark = pytest.mark.needs("go")

@@ -11,8 +11,8 @@ from servers.https import HttpsServer
 from servers.proxy import Proxy
 from servers.socket_bypass import bypass_sockets, use_real_connections
 
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 from lockwarden.demo.world import Response
 

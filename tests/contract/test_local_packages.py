@@ -13,11 +13,11 @@ import pytest
 from builders.stored_packages import EXAMPLE_H1, PACKAGE, files, receive, run, store_packages, stream_chunks, zh
 from builders.zips import Entry, Zip, plain
 
-from lockwarden.core.cache.local_packages import LocalPackageReader, StoredPackage, StoreLimits
-from lockwarden.core.cache.maintenance import clear_packages
-from lockwarden.core.cache.package_files import OpenFile
-from lockwarden.core.cache.package_metadata import InspectedPackage
-from lockwarden.core.cache.packages import PackageStore
+from lockwarden.core.sources.cache.local_packages import LocalPackageReader, StoredPackage, StoreLimits
+from lockwarden.core.sources.cache.maintenance import clear_packages
+from lockwarden.core.sources.cache.package_files import OpenFile
+from lockwarden.core.sources.cache.package_metadata import InspectedPackage
+from lockwarden.core.sources.cache.packages import PackageStore
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, InputError, NoAnswerError, Stage
 
 TAMPERED = Zip(entries=plain(Entry(name="planted", content=b"A" * 4096))).bytes()

@@ -8,7 +8,7 @@ from builders.organisations import missing, mixed_organisation, organisation
 from servers.chromium import Browser, open_browser
 
 from lockwarden.cli.commands.organisation import render_organisation_report
-from lockwarden.core.organisation.reports.rows import OrganisationTables
+from lockwarden.core.extras.organisation.reports.rows import OrganisationTables
 
 HOSTILE = "<script>window.pwned = 1</script>\u202egnp.exe<img src=https://evil.test/x onerror=pwned=1>"
 CSP_VIOLATION_SCRIPT = """new Promise((done) => {

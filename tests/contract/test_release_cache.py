@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 from builders.audits import ADDRESS, DEFAULT_HOST_ADDRESS, h1, zh
 
-from lockwarden.core.cache import releases as known_releases
-from lockwarden.core.cache.releases import ReleaseCache
-from lockwarden.core.cache.user_key import UserKey
+from lockwarden.core.sources.cache import releases as known_releases
+from lockwarden.core.sources.cache.releases import ReleaseCache
+from lockwarden.core.sources.cache.user_key import UserKey
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.versions import Version
 

@@ -13,14 +13,14 @@ from fakes.releases import DIRECT, audit, h1, origin, release, silent
 from fakes.store import MemoryStore
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.conflicts.merge import MergeChoices
-from lockwarden.core.conflicts.resolution import ResolvedFile, resolve_conflict
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
-from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, build_markers_error, parse_conflict
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.lockfile.read import parse_lock_file
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.extras.conflicts.merge import MergeChoices
+from lockwarden.core.extras.conflicts.resolution import ResolvedFile, resolve_conflict
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.conflict_markers import BrokenMarkersError
+from lockwarden.core.terraform.lockfile.conflict_sides import ConflictedLockFile, build_markers_error, parse_conflict
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.terraform.lockfile.read import parse_lock_file
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.tui.app import LockwardenApp
 

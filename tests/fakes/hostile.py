@@ -4,8 +4,8 @@ from msgspec.structs import replace
 
 from fakes.lock_files import HEADER, HOST, World, block
 from fakes.releases import MIRROR, audit, key, mirror, origin, release, silent
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 

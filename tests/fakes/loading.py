@@ -15,8 +15,8 @@ from lockwarden.cli.interactive.loading import StateLoader
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
-from lockwarden.core.commands.loading import LoadedState, Selection
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.commands.loading.state import LoadedState, Selection
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile, capture_load_errors, cross_reference
 from lockwarden.tui.state.ports import LoadRequest, LoadResult

@@ -9,10 +9,10 @@ from builders.reading import parse
 from msgspec.structs import replace
 
 from fakes.releases import MIRROR, Release, absent, audit, h1, mirror, origin, release, silent, zh
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.signing_keys import KeyState
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.signing_keys import KeyState
 
 HEADER = '# This file is maintained automatically by "tofu init".\n# Manual edits may be lost in future updates.\n'
 PLANTED = zh("somebody's idea")

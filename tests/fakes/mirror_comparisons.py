@@ -10,13 +10,13 @@ from msgspec.structs import replace
 from fakes.lock_files import HEADER, block, signed
 from fakes.other_roots import without_other_roots
 from fakes.releases import audit, mirror, origin, release
-from lockwarden.core.evidence.source_answers import SourceResult
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.evidence.source_answers import SourceResult
 from lockwarden.core.review.contents.package_diff import PackageFile
 from lockwarden.core.review.mirrors.approval import record_mismatches
 from lockwarden.core.review.mirrors.comparison import compare_mirror
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

@@ -7,7 +7,7 @@ from fakes.lock_files import HOST
 from fakes.many_files import files_app, join_entries
 from fakes.releases import MIRROR, Release, absent, audit, computed, facts, origin, release
 from fakes.repositories import AMD, ARM, entry, lock_path
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceRef, SourceResult
 from lockwarden.tui.app import LockwardenApp
 
 BOTH = (AMD, ARM)

@@ -12,13 +12,13 @@ from fakes.audit_runner import AUTO, NOW, Disk
 from fakes.driver import Driver, app_of
 from fakes.lock_files import every_verdict
 from fakes.store import MemoryStore
+from lockwarden.core.audit.modules.files import ModuleFilesOnDisk, RootModuleState
+from lockwarden.core.audit.modules.resolve import ResolveProgress
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
-from lockwarden.core.module_audit.files import ModuleFilesOnDisk, RootModuleState
-from lockwarden.core.module_audit.resolve import ResolveProgress
-from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing
-from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.review.contents.package_diff import PackageDiff, PackageFile, PackageTree, diff_packages
+from lockwarden.core.review.modules.model.listing import DiffedCall, ListedCall, ModuleListing
+from lockwarden.core.review.modules.model.resolution import Resolved, Unresolved
 from lockwarden.tui.app import LockwardenApp
 
 FIRST, SECOND = "1f" * 20, "2e" * 20

@@ -7,8 +7,20 @@ from msgspec.structs import replace
 
 from fakes.lock_files import HEADER, HOST, World, block, signed
 from fakes.releases import Release, audit, facts, release
-from lockwarden.core.evidence.observations import Basis, ComputedLocally, Document, ListedByMirror, Observation
-from lockwarden.core.evidence.source_answers import OciChain, Outcome, SourceKind, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.observations import (
+    Basis,
+    ComputedLocally,
+    Document,
+    ListedByMirror,
+    Observation,
+)
+from lockwarden.core.authentication.evidence.source_answers import (
+    OciChain,
+    Outcome,
+    SourceKind,
+    SourceRef,
+    SourceResult,
+)
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 

@@ -11,9 +11,9 @@ from fakes.audit_runner import LINUX, PreparedAudit, app_of
 from fakes.lock_files import HEADER, HOST, MADE_UP, World, block, signed
 from fakes.releases import FINGERPRINT, Release, audit, h1, key, origin, release
 from fakes.store import MemoryStore
-from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.tui.app import LockwardenApp

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from lockwarden.core.evidence.observations import (
+from lockwarden.core.authentication.evidence.observations import (
     Basis,
     ComputedLocally,
     Document,
@@ -16,21 +16,17 @@ from lockwarden.core.evidence.observations import (
     ReportedByRegistry,
     SignedBy,
 )
-from lockwarden.core.evidence.source_answers import (
+from lockwarden.core.authentication.evidence.source_answers import (
     Audit,
     DocumentSignature,
     HashList,
     Outcome,
     PackageFacts,
-    Problem,
     SourceKind,
     SourceRef,
     SourceResult,
 )
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.signing_keys import (
+from lockwarden.core.authentication.keys.signing_keys import (
     Conclusion,
     ConclusionKind,
     KeyEvaluation,
@@ -38,6 +34,10 @@ from lockwarden.core.values.signing_keys import (
     KeyState,
     SignatureState,
 )
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.versions import Version
 
 DIRECT = SourceRef(id="direct", kind=SourceKind.DIRECT, location="direct")

@@ -11,11 +11,12 @@ from fakes.lock_files import HEADER, HOST, block, signed
 from fakes.releases import Release, audit, key, origin, release
 from fakes.sessions import SETTINGS, Loaded, create_files, load_files
 from fakes.store import MemoryStore
-from lockwarden.core.evidence.events import ProviderAudited
-from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.authentication.evidence.events import ProviderAudited
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import LockFileInvalidError
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.problem import Problem
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.listing import ListOptions

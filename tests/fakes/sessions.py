@@ -5,12 +5,12 @@ from pathlib import Path
 
 from fakes.audit_runner import AUTO, SOURCES
 from fakes.lock_files import every_verdict
-from lockwarden.core.commands.loading import LoadedState, Selection
-from lockwarden.core.evidence.events import AuditEvent, AuditFinished, AuditPlanned, ProviderAudited
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.authentication.evidence.events import AuditEvent, AuditFinished, AuditPlanned, ProviderAudited
+from lockwarden.core.commands.loading.state import LoadedState, Selection
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockFileError
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile, convert_lock_file_error, cross_reference

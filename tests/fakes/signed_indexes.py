@@ -8,10 +8,10 @@ from fakes.lock_files import HEADER, World, block
 from fakes.oci_mirrors import WIDGET, chain, oci_mirror
 from fakes.releases import audit
 from fakes.store import MemoryStore
-from lockwarden.core.evidence.observations import OtherSignature
-from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.evidence.source_answers import SourceResult
-from lockwarden.core.values.signature_schemes import (
+from lockwarden.core.authentication.evidence.observations import OtherSignature
+from lockwarden.core.authentication.evidence.seen_signatures import SeenSignature
+from lockwarden.core.authentication.evidence.source_answers import SourceResult
+from lockwarden.core.authentication.keys.schemes import (
     EvidenceState,
     LogState,
     SignatureScheme,

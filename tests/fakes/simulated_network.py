@@ -8,11 +8,11 @@ from typing import Any, Self, cast
 import httpx
 
 from fakes.simulated_loop import SimulatedLoop
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.downloads import download
-from lockwarden.core.http.signed_links import Relist
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.downloads import download
+from lockwarden.core.sources.http.signed_links import Relist
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import SourceError, Stage
 
 Serve = Callable[[httpx.Request], Awaitable[httpx.Response]]

@@ -6,16 +6,16 @@ from pathlib import Path
 
 from builders.review_contexts import build_context
 
-from lockwarden.core.approvals.model import NO_APPROVALS, Approvals
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.git.model import PastRevision, Suggestion
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.trust.approvals.model import NO_APPROVALS, Approvals
+from lockwarden.core.trust.approvals.read import read_approvals
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.errors import LockwardenError, UnknownRevisionError
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.workspace.git.model import PastRevision, Suggestion
 
 
 @dataclass

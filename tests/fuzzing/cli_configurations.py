@@ -3,12 +3,12 @@
 import re
 
 from fuzzing.oracle import ensure
-from lockwarden.core.cli_config.credentials.docker_files import DockerFileError, parse_docker_file
-from lockwarden.core.cli_config.merging import merge_settings
-from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
-from lockwarden.core.cli_config.parser.file_settings import read_settings
-from lockwarden.core.cli_config.parser.reading import ConfigurationDocument, parse_config_file
-from lockwarden.core.hcl.syntax import SyntaxProblem
+from lockwarden.core.sources.cli_config.credentials.docker_files import DockerFileError, parse_docker_file
+from lockwarden.core.sources.cli_config.merging import merge_settings
+from lockwarden.core.sources.cli_config.parser.diagnostics import ConfigurationDiagnostics
+from lockwarden.core.sources.cli_config.parser.file_settings import read_settings
+from lockwarden.core.sources.cli_config.parser.reading import ConfigurationDocument, parse_config_file
+from lockwarden.core.terraform.hcl.syntax import SyntaxProblem
 
 CANARY = "c4n4ry-t0k3n"
 """The token used in the corpus. It must not appear in diagnostics or reprs."""

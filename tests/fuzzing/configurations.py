@@ -8,15 +8,15 @@ from contextlib import suppress
 from pathlib import Path
 
 from fuzzing.oracle import ensure
-from lockwarden.core.tfconfig.parsing.files import (
+from lockwarden.core.terraform.configuration.parsing.files import (
     ConfigurationLimits,
     DirectoryListing,
     ReadBudget,
     parse_configuration,
 )
-from lockwarden.core.tfconfig.parsing.syntax import SourceFile, UnreadableProblem
-from lockwarden.core.tfconfig.reading import read_requirements
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, build_module
+from lockwarden.core.terraform.configuration.parsing.syntax import SourceFile, UnreadableProblem
+from lockwarden.core.terraform.configuration.reading import read_requirements
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements, build_module
 from lockwarden.core.values import Client
 
 _TOP = Path("/repository")

@@ -1,8 +1,8 @@
 """The fuzz target for Go build information."""
 
 from fuzzing.oracle import ensure
-from lockwarden.core.archives.go_build_info import read_go_build
-from lockwarden.core.archives.writable_data import HEADERS_SIZE, find_writable_data
+from lockwarden.core.authentication.archives.go_build_info import read_go_build
+from lockwarden.core.authentication.archives.writable_data import HEADERS_SIZE, find_writable_data
 from lockwarden.core.reports.build_summary import list_module_changes, summarize_builds
 from lockwarden.core.review.contents.build_comparison import ModuleChanges, compare_builds
 from lockwarden.core.values.go_builds import GoBuild

@@ -5,9 +5,9 @@ import re
 from builders.reading import edited, parse
 
 from fuzzing.oracle import ensure
-from lockwarden.core.lockfile.edit import HashChange
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.lockfile.render import render_lock_file
+from lockwarden.core.terraform.lockfile.edit import HashChange
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.terraform.lockfile.render import render_lock_file
 from lockwarden.core.values.errors import LockFileEditError, LockFileError
 from lockwarden.core.values.hashes import Hash
 

@@ -7,19 +7,19 @@ from typing import Any
 import httpx
 
 from fuzzing.oracle import ensure
-from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.oci.documents import Descriptor, read_image, read_image_config, read_index
-from lockwarden.core.oci.error_responses import describe_response, is_not_found, parse_registry_errors
-from lockwarden.core.oci.pagination import parse_next_link
-from lockwarden.core.oci.realms import (
+from lockwarden.core.sources.http.documents import HttpDocument
+from lockwarden.core.sources.oci.documents import Descriptor, read_image, read_image_config, read_index
+from lockwarden.core.sources.oci.error_responses import describe_response, is_not_found, parse_registry_errors
+from lockwarden.core.sources.oci.pagination import parse_next_link
+from lockwarden.core.sources.oci.realms import (
     MAX_CHALLENGES,
     can_receive_credentials,
     find_realm_violation,
     parse_challenges,
     parse_realm,
 )
-from lockwarden.core.oci.tags import TagList
-from lockwarden.core.oci.tokens import TokenRequest, fetch_token
+from lockwarden.core.sources.oci.tags import TagList
+from lockwarden.core.sources.oci.tokens import TokenRequest, fetch_token
 from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.oci_references import Digest

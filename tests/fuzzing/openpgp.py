@@ -1,11 +1,11 @@
 """Fuzz targets for OpenPGP packets, ASCII armor, key blocks and GnuPG key listings."""
 
 from fuzzing.oracle import ensure
-from lockwarden.core.signatures.armor import ArmorError, armor_kind, decode_armor
-from lockwarden.core.signatures.colons import read_certificates, read_time
-from lockwarden.core.signatures.detached import read_detached
-from lockwarden.core.signatures.keyblock import inspect_key_block
-from lockwarden.core.signatures.packets import MalformedPacketError, read_packets
+from lockwarden.core.authentication.gpg.armor import ArmorError, armor_kind, decode_armor
+from lockwarden.core.authentication.gpg.colons import read_certificates, read_time
+from lockwarden.core.authentication.gpg.detached import read_detached
+from lockwarden.core.authentication.gpg.keyblock import inspect_key_block
+from lockwarden.core.authentication.gpg.packets import MalformedPacketError, read_packets
 
 _FINGERPRINT_LENGTHS = frozenset({0, 40})
 

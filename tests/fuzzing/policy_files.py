@@ -4,10 +4,10 @@ import re
 from pathlib import Path
 
 from fuzzing.oracle import ensure
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.record import append_approval
-from lockwarden.core.policy.edit import with_signing_key
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.trust.approvals.read import read_approvals
+from lockwarden.core.trust.approvals.record import append_approval
+from lockwarden.core.trust.policy.edit import with_signing_key
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.errors import ApprovalsError, OwnFileEditError, PolicyError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 

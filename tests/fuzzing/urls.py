@@ -3,9 +3,9 @@
 import httpx
 
 from fuzzing.oracle import ensure
-from lockwarden.core.http.redirect_policy import resolve_redirect
+from lockwarden.core.sources.http.redirect_policy import resolve_redirect
 from lockwarden.core.values.errors import SourceError, Stage
-from lockwarden.core.values.urls import (
+from lockwarden.core.values.urls.parsing import (
     get_url_host,
     is_local_address,
     is_loopback,

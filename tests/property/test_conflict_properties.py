@@ -12,11 +12,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from lockwarden.core.conflicts.merge import parse_merge_choices
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
-from lockwarden.core.lockfile.conflict_sides import parse_conflict
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.extras.conflicts.merge import parse_merge_choices
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.terraform.lockfile.conflict_markers import BrokenMarkersError
+from lockwarden.core.terraform.lockfile.conflict_sides import parse_conflict
 from lockwarden.core.values.errors import LockFileInvalidError
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.versions import Version

@@ -9,10 +9,10 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from lockwarden.core.coverage.cells import compute_coverage
-from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
-from lockwarden.core.evidence.observations import Basis
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.observations import Basis
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
+from lockwarden.core.review.coverage.cells import compute_coverage
+from lockwarden.core.review.coverage.outcomes import Coverage, CoverageOutcome, Installability
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash
 

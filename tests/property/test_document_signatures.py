@@ -9,12 +9,12 @@ from builders.thorough import with_fewer_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.signed_approvals import verify_approvals_signature
-from lockwarden.core.policy.read import read_policy
-from lockwarden.core.signing.ssh.allowed_signers import matches_patterns, read_allowed_signers
-from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError
-from lockwarden.core.signing.ssh.ssh_signature import read_ssh_blob
+from lockwarden.core.authentication.ssh.allowed_signers import matches_patterns, read_allowed_signers
+from lockwarden.core.authentication.ssh.errors import MalformedError, UnsupportedError
+from lockwarden.core.authentication.ssh.ssh_signature import read_ssh_blob
+from lockwarden.core.trust.approvals.read import read_approvals
+from lockwarden.core.trust.approvals.signed_approvals import verify_approvals_signature
+from lockwarden.core.trust.policy.read import read_policy
 
 TEXT = """document {
   serial = 7

@@ -9,9 +9,9 @@ from builders.thorough import with_fewer_examples
 from hypothesis import assume, given
 from hypothesis import strategies as st
 
-from lockwarden.core.lockfile.edit import HashChange
-from lockwarden.core.lockfile.model import LockedHash, LockedProvider, LockFile
-from lockwarden.core.lockfile.render import render_lock_file
+from lockwarden.core.terraform.lockfile.edit import HashChange
+from lockwarden.core.terraform.lockfile.model import LockedHash, LockedProvider, LockFile
+from lockwarden.core.terraform.lockfile.render import render_lock_file
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.constraints import Operator, Term, VersionConstraints

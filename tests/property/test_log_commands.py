@@ -19,7 +19,7 @@ from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.sarif import render_sarif
 from lockwarden.core.reports.text.explain import explain_provider
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
-from lockwarden.core.values.printable import escape_log_line
+from lockwarden.core.values.text.printable import escape_log_line
 
 COMMANDS = (
     "##vso[task.setvariable variable=P]x",

@@ -4,21 +4,21 @@ from builders.module_calls import extract_module_calls
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from lockwarden.core.modules.model.installed import parse_module_manifest
-from lockwarden.core.modules.model.pinning import Pinning, classify_module_source
-from lockwarden.core.modules.model.resolution import (
+from lockwarden.core.review.modules.model.installed import parse_module_manifest
+from lockwarden.core.review.modules.model.pinning import Pinning, classify_module_source
+from lockwarden.core.review.modules.model.resolution import (
     GitRepository,
     build_archive_request,
     build_git_request,
     find_ref_commit,
     pin_git_source,
 )
-from lockwarden.core.modules.model.sources import Getter, RemoteSource, parse_module_source
-from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
-from lockwarden.core.tfconfig.parsing.syntax import SourceFile, UnreadableProblem
+from lockwarden.core.review.modules.model.sources import Getter, RemoteSource, parse_module_source
+from lockwarden.core.terraform.configuration.parsing.native_parser import parse_native_body
+from lockwarden.core.terraform.configuration.parsing.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.urls.source_redaction import redact_source
 
 SECRET = "s3cretPassw0rd"
 PARTS = st.sampled_from(

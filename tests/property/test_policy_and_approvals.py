@@ -13,22 +13,22 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approval
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.record import append_approval
-from lockwarden.core.approvals.verdicts import ApprovalVerdict
-from lockwarden.core.evidence.observations import SignedBy
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.hcl.parser import read_hcl
-from lockwarden.core.hcl.syntax import HclList, Literal
-from lockwarden.core.hcl.writing import format_hcl_block, quote_hcl_string
-from lockwarden.core.policy.edit import with_mirror, with_signing_key
-from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.evidence.observations import SignedBy
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.fingerprints import read_fingerprint
 from lockwarden.core.review.signers.policy_proposal import propose_policy
+from lockwarden.core.terraform.hcl.parser import read_hcl
+from lockwarden.core.terraform.hcl.syntax import HclList, Literal
+from lockwarden.core.terraform.hcl.writing import format_hcl_block, quote_hcl_string
+from lockwarden.core.trust.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approval
+from lockwarden.core.trust.approvals.read import read_approvals
+from lockwarden.core.trust.approvals.record import append_approval
+from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
+from lockwarden.core.trust.policy.edit import with_mirror, with_signing_key
+from lockwarden.core.trust.policy.model import POLICY_FILE_NAME, Policy
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, OwnFileError, PolicyError
-from lockwarden.core.values.fingerprints import read_fingerprint
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.versions import Version

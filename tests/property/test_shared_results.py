@@ -11,11 +11,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.approvals.verdicts import ApprovalVerdict
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.changes.comparison import Comparison
 from lockwarden.core.review.changes.model import BaseSide, SideRole
 from lockwarden.core.review.changes.other_versions import VersionHashes
@@ -34,7 +29,12 @@ from lockwarden.core.review.model.context import (
 )
 from lockwarden.core.review.model.side_rules import SideRules
 from lockwarden.core.review.verdicts.package_approvals import list_downloaded_packages
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.approvals.model import Approvals
+from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import Client, ClientSettings, ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 SETTINGS, PLATFORMS = ClientSettings(), frozenset({LINUX})
 NOW = datetime(2026, 6, 1, tzinfo=UTC)

@@ -24,11 +24,12 @@ from hypothesis import assume, given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from lockwarden.core.cache.package_metadata import InspectedPackage
-from lockwarden.core.evidence.selection import predict_recorded_hashes
-from lockwarden.core.evidence.source_answers import Audit, SourceKind, SourceRef
+from lockwarden.core.authentication.evidence.selection import predict_recorded_hashes
+from lockwarden.core.authentication.evidence.source_answers import Audit, SourceKind, SourceRef
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
+from lockwarden.core.sources.cache.package_metadata import InspectedPackage
 from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.protocols.registry_documents import ExtraHashes, PackageClaim, UnsignedPackages
 from lockwarden.core.sources.registry.fetched_release import FetchedRelease
@@ -39,7 +40,6 @@ from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.signing_keys import SignatureState
 from lockwarden.core.values.versions import Version
 
 REF: Final = SourceRef(id="direct", kind=SourceKind.DIRECT, location="origin registries")

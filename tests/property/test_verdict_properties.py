@@ -7,10 +7,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.dispositions import EMPTY_DISPOSITION, HashDisposition, merge_observations
-from lockwarden.core.evidence.observations import ComputedLocally, ListShape
-from lockwarden.core.evidence.selection import predict_recorded_hashes
-from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.authentication.evidence.dispositions import EMPTY_DISPOSITION, HashDisposition, merge_observations
+from lockwarden.core.authentication.evidence.observations import ComputedLocally, ListShape
+from lockwarden.core.authentication.evidence.selection import predict_recorded_hashes
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.clients import Client, ClientSettings

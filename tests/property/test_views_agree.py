@@ -14,9 +14,8 @@ from fakes.releases import DIRECT, audit, h1, origin, release, silent, zh
 from fakes.repositories import AMD, ARM, NEW_KEY, Root, audit_roots, build_view, entry, lock_path
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import ListShape, ReportedByRegistry
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.fix.model import FixResult
+from lockwarden.core.authentication.evidence.observations import ListShape, ReportedByRegistry
+from lockwarden.core.commands.repair_plans.model import FixResult
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_summaries import summarize_entry
@@ -25,6 +24,7 @@ from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.listing import RowLayout
 from lockwarden.tui.review.drawing import _render_text_tab

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from lockwarden.core.backfill.cluster import audit_tasks as audited_packages
-from lockwarden.core.backfill.cluster import worker_pipelines as held_pipelines
+from lockwarden.core.extras.backfill.cluster import audit_tasks as audited_packages
+from lockwarden.core.extras.backfill.cluster import worker_pipelines as held_pipelines
 
 _DASK_CONFIG = {
     "distributed.scheduler.http.routes": [],

@@ -10,11 +10,11 @@ from typing import Final
 
 import pytest
 
-from lockwarden.core.signatures import verify
-from lockwarden.core.signatures.blocks import KeyBlockReader
-from lockwarden.core.signatures.gpg import BoundedGpg
-from lockwarden.core.signatures.limits import SignatureLimits
-from lockwarden.core.signatures.status import StatusLog
+from lockwarden.core.authentication.gpg import verify
+from lockwarden.core.authentication.gpg.blocks import KeyBlockReader
+from lockwarden.core.authentication.gpg.gpg import BoundedGpg
+from lockwarden.core.authentication.gpg.limits import SignatureLimits
+from lockwarden.core.authentication.gpg.status import StatusLog
 
 _HOUR: Final = 3600
 _CHECK: Final = BoundedGpg.check

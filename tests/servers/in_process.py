@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.http.client import HttpClient
+from lockwarden.core.sources.http.client import HttpClient
 from servers.gpg_cache import cache_gpg_results
 from servers.socket_bypass import bypass_sockets
 

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 import httpx
 import pytest
 
-from lockwarden.core.http.transport.connections import open_client
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.http.transport.connections import open_client
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.demo.world import Response
 from servers.https import ConnectionFault, HttpsServer
 from servers.journal import Request
@@ -53,7 +53,7 @@ def bypass_sockets() -> Iterator[None]:
     runs. Non-default settings, unproxied hosts and truncated or malformed responses still use real connections.
     """
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("lockwarden.core.http.client.open_client", _open)
+        patch.setattr("lockwarden.core.sources.http.client.open_client", _open)
         yield
 
 

@@ -17,14 +17,14 @@ from textual.filter import LineFilter
 from textual.pilot import Pilot
 
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.cli_config.parser.settings import Direct, NetworkMirror
-from lockwarden.core.evidence.events import BytesArrived, RequestSent
+from lockwarden.core.authentication.evidence.events import BytesArrived, RequestSent
 from lockwarden.core.review.model.decisions import Decision, HashKey
+from lockwarden.core.sources.cli_config.parser.settings import Direct, NetworkMirror
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.origins import Origin
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.terminals import GlyphSet
+from lockwarden.core.values.text.terminals import GlyphSet
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.ports import Appearance
 from lockwarden.tui.widgets.activity_line import ActivityLine

@@ -13,7 +13,7 @@ from fakes.store import MemoryStore
 from textual.pilot import Pilot
 
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.values.official_keys import HASHICORP
+from lockwarden.core.authentication.keys.official import HASHICORP
 from lockwarden.tui.app import LockwardenApp
 
 Compare = Callable[..., bool]

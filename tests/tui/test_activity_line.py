@@ -8,7 +8,7 @@ from fakes.lock_files import every_verdict
 from fakes.modules import FakeModuleFiles, configuration, modules_app
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.events import AuditEvent, BytesArrived, RequestSent, RetryScheduled
+from lockwarden.core.authentication.evidence.events import AuditEvent, BytesArrived, RequestSent, RetryScheduled
 from lockwarden.core.values.errors import Stage
 from lockwarden.tui.widgets.activity_line import ActivityLine
 

@@ -4,7 +4,7 @@ import pytest
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import MADE_UP, every_verdict
 
-from lockwarden.core.values.terminals import GlyphSet
+from lockwarden.core.values.text.terminals import GlyphSet
 from lockwarden.tui.state.ports import Appearance
 from lockwarden.tui.terminal.ascii_glyphs import to_ascii_cells
 from lockwarden.tui.terminal.theme import resolve_theme

@@ -13,8 +13,8 @@ from textual.widgets import OptionList
 
 from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
-from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.trust.approvals.read import read_approvals
 from lockwarden.core.values.platforms import Platform
 from lockwarden.demo.builder import DemoWorld
 from lockwarden.demo.lockfile import NAME, render_demo_lock_file

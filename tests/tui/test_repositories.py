@@ -10,8 +10,8 @@ from fakes.lock_files import NULL, TIME, every_verdict
 from fakes.oci_mirrors import OCI
 
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.cli_config.parser.settings import OciMirror
-from lockwarden.core.cli_config.parser.templates import parse_template
+from lockwarden.core.sources.cli_config.parser.settings import OciMirror
+from lockwarden.core.sources.cli_config.parser.templates import parse_template
 from lockwarden.core.values.errors import BadAnswerError, LockwardenError, NoAnswerError, NotThereError, Stage
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.origins import Origin

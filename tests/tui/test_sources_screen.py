@@ -8,7 +8,7 @@ from fakes.many_files import files_app, join_entries, line_with
 from fakes.mirrored_roots import beside_origin, build_mirrored_app, serve
 from fakes.repositories import ARM, OTHERS, WIDGET, entry, lock_path
 
-from lockwarden.core.evidence.events import ProviderAudited
+from lockwarden.core.authentication.evidence.events import ProviderAudited
 from lockwarden.tui.sources.widgets import SourceList
 from lockwarden.tui.state.files import apply_events
 from lockwarden.tui.terminal.theme import ANSI_DARK, DARK

@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 from textual.content import Content
 
 from lockwarden.core.commands.branch_review.listing import ListedBranch, ProviderChange
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import ATTENTION
 from lockwarden.tui.render.text import escape_and_limit, join_lines, measure_width, shorten, shorten_middle

@@ -13,8 +13,8 @@ from textual.message import Message
 
 from lockwarden.core.commands.branch_review.listing import BranchListing, ListedBranch
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.branches.render import ONE_LINE_WIDTH, measure_columns, render_details, render_header, render_row
 from lockwarden.tui.branches.verdicts import judge_branch
 from lockwarden.tui.render.prose import render_hint, render_message

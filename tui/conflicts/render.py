@@ -4,12 +4,12 @@ from collections.abc import Iterator
 
 from textual.content import Content
 
-from lockwarden.core.conflicts.merge import ResolvedProvider
-from lockwarden.core.conflicts.text_report import count_retained_hashes, describe_conflict, format_row_verdicts
+from lockwarden.core.extras.conflicts.merge import ResolvedProvider
+from lockwarden.core.extras.conflicts.text_report import count_retained_hashes, describe_conflict, format_row_verdicts
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import (
     QUIET,

@@ -10,7 +10,7 @@ from textual.containers import Horizontal, VerticalScroll
 from textual.content import Content
 from textual.message import Message
 
-from lockwarden.core.conflicts.merge import ResolvedProvider
+from lockwarden.core.extras.conflicts.merge import ResolvedProvider
 from lockwarden.tui.conflicts.render import render_conflict_detail, render_conflict_row, render_conflict_summary
 from lockwarden.tui.render.text import join_lines
 from lockwarden.tui.screens.base_screen import BaseScreen

@@ -16,14 +16,20 @@ from textual.timer import Timer
 from textual.worker import Worker
 
 from lockwarden.core.audit.audit_log import log_run_problems
+from lockwarden.core.audit.progress import DownloadAdvisor, ProgressSnapshot, ProgressTracker
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.events import AuditEvent, BytesArrived, DownloadsPlanned, RequestEnded, RequestSent
-from lockwarden.core.evidence.pulse import DownloadAdvisor, ProgressSnapshot, ProgressTracker
+from lockwarden.core.authentication.evidence.events import (
+    AuditEvent,
+    BytesArrived,
+    DownloadsPlanned,
+    RequestEnded,
+    RequestSent,
+)
 from lockwarden.core.system.log import LOG, is_logging
 from lockwarden.core.values import ClientSettings
-from lockwarden.core.values.amounts import format_size
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.text.amounts import format_size
 from lockwarden.tui.controllers.updates import Update, Updater
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.run_result import build_run_result

@@ -9,9 +9,9 @@ from typing import Any
 from textual.app import App, SuspendNotSupported
 
 from lockwarden.core.reports.export import export_review
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
-from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.text.amounts import format_count
+from lockwarden.core.values.text.printable import escape_controls
 from lockwarden.tui.input.answer_guard import AnswerGuard
 from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.screens.confirm import build_error_dialog

@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from textual.app import App
 
 from lockwarden.core.review.model.rule_comparison import RuleComparison
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.controllers.audit import AuditController
 from lockwarden.tui.controllers.updates import Transition, Update, Updater
 from lockwarden.tui.screens.choice import RELOAD, ChoiceScreen

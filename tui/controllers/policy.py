@@ -10,10 +10,8 @@ from msgspec.structs import replace
 from textual.app import App
 from textual.content import Content
 
-from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
-from lockwarden.core.policy.edit import with_denial, with_mirror
-from lockwarden.core.policy.model import Policy
+from lockwarden.core.authentication.keys.signing_keys import KeySeen
 from lockwarden.core.review.editing.propagation import is_same_entry
 from lockwarden.core.review.editing.recording import build_approval
 from lockwarden.core.review.editing.stale_rows import are_rows_unchanged, build_hash_keys
@@ -26,13 +24,15 @@ from lockwarden.core.review.signers.key_use import KeyUse, collect_key_uses
 from lockwarden.core.review.signers.pin_plans import PinNeeds
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning
 from lockwarden.core.review.verdicts.reasons import Tone, format_fingerprint
+from lockwarden.core.trust.approvals.record import append_approval
+from lockwarden.core.trust.policy.edit import with_denial, with_mirror
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
-from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.core.values.url_tokens import hide_url_tokens
+from lockwarden.core.values.text.amounts import summarize_names
+from lockwarden.core.values.urls.tokens import hide_url_tokens
 from lockwarden.tui.controllers.policy_edits import propose_denial, propose_pin, propose_unpinning
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import format_sentence, render_message

@@ -7,19 +7,19 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.policy.edit import add_pin, parse_generated_policy
-from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.policy.unpin import without_signing_key
+from lockwarden.core.authentication.keys.signing_keys import KeySeen
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.editing.pin_effects import KeyInUse, list_keys_in_use
 from lockwarden.core.review.editing.policy_effects import AffectedEntry, find_new_failures, list_unpinned, remove_pins
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.pin_plans import MergeAdvice, PinNeeds
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
+from lockwarden.core.trust.policy.edit import add_pin, parse_generated_policy
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy
+from lockwarden.core.trust.policy.unpin import without_signing_key
 from lockwarden.core.values import ProviderAddress
-from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.signing_keys import KeySeen
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.screens.file_edits import Proposal, edit_policies

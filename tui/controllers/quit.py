@@ -6,7 +6,7 @@ from typing import Final
 from msgspec.structs import replace
 from textual.app import App
 
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.controllers.audit import AuditController
 from lockwarden.tui.controllers.load import LoadController
 from lockwarden.tui.controllers.write_queue import WriteQueue

@@ -12,8 +12,8 @@ from textual.app import App
 from lockwarden.core.review.gate.by_hand import permit_by_hand
 from lockwarden.core.review.review import Review
 from lockwarden.core.system.safe_open import read_regular_file
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import FileChangedError, LockwardenError, RollbackError
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.controllers.write_queue import WriteJob, WriteQueue, list_rule_edits
 from lockwarden.tui.render.text import format_relative_path
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog, build_write_error_dialog

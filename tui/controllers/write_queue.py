@@ -12,7 +12,7 @@ from textual.app import App
 from textual.timer import Timer
 
 from lockwarden.core.system.lazy_imports import has_deferred_imports, load_deferred_imports
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 from lockwarden.tui.screens.file_edits import WriteStep
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker

@@ -10,7 +10,7 @@ from typing import Final
 from textual.binding import Binding
 from textual.keys import KEY_NAME_REPLACEMENTS, Keys
 
-from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.text.printable import escape_controls
 from lockwarden.tui.screens.bindings import BINDINGS_BY_ID
 
 _SHARED_ACTIONS: Final = (

@@ -6,8 +6,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.policy.model import Policy
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.copies import select_current_copies
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import (
@@ -19,7 +19,7 @@ from lockwarden.core.review.signers.key_use import (
 )
 from lockwarden.core.review.signers.other_signatures import OtherSigning, collect_run_signings
 from lockwarden.core.review.signers.trusted_keys import KeyKind, get_key_standing, is_distrusted
-from lockwarden.core.values.key_copies import select_current_copies
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.tui.keys.other_signatures import is_severe_signature
 from lockwarden.tui.keys.render import KeylessRelease, PolicyScope
 from lockwarden.tui.keys.unused_pins import UnusedPin, list_unused_pins

@@ -7,7 +7,7 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.tui.keys.items import (
     UNRELATED,

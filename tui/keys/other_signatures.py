@@ -5,11 +5,11 @@ from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.evidence.seen_signatures import describe_other_signature
-from lockwarden.core.evidence.source_answers import format_source
+from lockwarden.core.authentication.evidence.seen_signatures import describe_other_signature
+from lockwarden.core.authentication.evidence.source_answers import format_source
+from lockwarden.core.authentication.keys.schemes import EvidenceState
 from lockwarden.core.review.signers.other_signatures import OtherSigning
-from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.signature_schemes import EvidenceState
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.keys.render import render_key_list_row
 from lockwarden.tui.render.prose import QUIET, render_field, render_heading, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name

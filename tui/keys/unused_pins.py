@@ -5,12 +5,12 @@ from collections.abc import Collection, Iterator, Sequence
 from msgspec import Struct
 from textual.content import Content
 
-from lockwarden.core.policy.model import TrustedKey
+from lockwarden.core.authentication.keys.signing_keys import KeySeen
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
+from lockwarden.core.trust.policy.model import TrustedKey
 from lockwarden.core.values import Severity
-from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.keys.render import render_key_list_row
 from lockwarden.tui.render.prose import render_field
 from lockwarden.tui.render.styles import SEVERITIES

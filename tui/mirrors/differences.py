@@ -10,8 +10,8 @@ from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatu
 from lockwarden.core.review.mirrors.differences import summarize_differences
 from lockwarden.core.review.mirrors.groups import ChangedFile, Difference, GroupKind
 from lockwarden.core.review.mirrors.rejections import Rejection
-from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
 from lockwarden.tui.render.text import render_plain
 

@@ -9,7 +9,7 @@ from textual.content import Content
 from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.review.mirrors.comparison import MirrorPackage
 from lockwarden.core.review.mirrors.groups import GroupKind, PackageGroup, count_packages
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 from lockwarden.tui.mirrors.differences import WORDINGS, describe_difference, format_platforms
 from lockwarden.tui.render.prose import wrap_hanging
 from lockwarden.tui.render.text import measure_width, render_plain, shorten

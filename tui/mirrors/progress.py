@@ -2,9 +2,9 @@
 
 from dataclasses import dataclass, field
 
-from lockwarden.core.evidence.events import AuditEvent, PackageChecked, ProviderAudited
+from lockwarden.core.authentication.evidence.events import AuditEvent, PackageChecked, ProviderAudited
 from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 
 
 @dataclass(slots=True)

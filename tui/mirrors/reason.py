@@ -12,7 +12,7 @@ from textual.widgets import OptionList
 
 from lockwarden.core.reports.model.platform_concerns import name_platforms
 from lockwarden.core.review.mirrors.groups import PackageDiffs, group_packages
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.mirrors.groups import render_groups
 from lockwarden.tui.mirrors.render import describe_other_locks, render_mirror_hashes
 from lockwarden.tui.mirrors.state import MirrorReview

@@ -7,8 +7,8 @@ from typing import Final, NamedTuple
 
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.evidence.events import EventCallback
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, get_mirror_result
 from lockwarden.core.review.review import Review

@@ -8,11 +8,13 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approval
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.fix.model import FixedFile, FixResult, list_configuration_edits
-from lockwarden.core.fix.own_builds.pending_builds import AssumedApprovals, PendingBuilds, find_pending_builds
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.commands.repair_plans.model import FixedFile, FixResult, list_configuration_edits
+from lockwarden.core.commands.repair_plans.own_builds.pending_builds import (
+    AssumedApprovals,
+    PendingBuilds,
+    find_pending_builds,
+)
 from lockwarden.core.reports.model.diffs import compute_file_diffs
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.text.hold_rows import describe_constraint_edits
@@ -20,6 +22,8 @@ from lockwarden.core.review.mirrors.approval import build_record
 from lockwarden.core.review.mirrors.comparison import MirrorStatus
 from lockwarden.core.review.repairs.locked_platforms import format_platforms
 from lockwarden.core.review.verdicts.package_approvals import list_downloaded_packages
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.approvals.model import Approval
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.mirrors.preview import MirrorPreviewScreen
 from lockwarden.tui.mirrors.state import MirrorReview

@@ -7,20 +7,20 @@ from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.modules.model.installed import InstalledState
-from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.modules.model.module_lock import LockedModule
-from lockwarden.core.modules.model.pinning import Pinning
-from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.modules.rules.acceptance import find_acceptance_blocker
-from lockwarden.core.modules.rules.findings import collect_module_findings
-from lockwarden.core.modules.rules.pin_plan import find_pin_blocker
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.reports.model.module_lines import GLYPHS, format_call_name
+from lockwarden.core.review.modules.model.installed import InstalledState
+from lockwarden.core.review.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
+from lockwarden.core.review.modules.model.module_lock import LockedModule
+from lockwarden.core.review.modules.model.pinning import Pinning
+from lockwarden.core.review.modules.model.resolution import Resolved, Unresolved
+from lockwarden.core.review.modules.rules.acceptance import find_acceptance_blocker
+from lockwarden.core.review.modules.rules.findings import collect_module_findings
+from lockwarden.core.review.modules.rules.pin_plan import find_pin_blocker
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.source_redaction import redact_committed_source
+from lockwarden.core.values.text.amounts import format_count
+from lockwarden.core.values.urls.source_redaction import redact_committed_source
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import QUIET, render_field, render_heading, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import TONES, WAITING, ColorRole, Indicator, render_glyph

@@ -10,10 +10,10 @@ from textual.containers import Horizontal, VerticalScroll
 from textual.content import Content
 from textual.message import Message
 
-from lockwarden.core.module_audit.diff import get_outdated_entry
-from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.modules.rules.acceptance import find_acceptance_blocker
-from lockwarden.core.modules.rules.pin_plan import find_pin_blocker
+from lockwarden.core.audit.modules.diff import get_outdated_entry
+from lockwarden.core.review.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
+from lockwarden.core.review.modules.rules.acceptance import find_acceptance_blocker
+from lockwarden.core.review.modules.rules.pin_plan import find_pin_blocker
 from lockwarden.tui.modules.render import (
     format_modules_title,
     render_call_detail,

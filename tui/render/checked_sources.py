@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Sequence
 
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
-from lockwarden.core.evidence.source_answers import SourceRef
+from lockwarden.core.authentication.evidence.source_answers import SourceRef
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode
 

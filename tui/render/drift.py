@@ -9,7 +9,7 @@ from textual.content import Content
 from lockwarden.core.reports.text.drift import DRIFT_LABELS, format_both_registries_paths, format_both_registries_title
 from lockwarden.core.review.checks.drift import Drift, DriftVariant
 from lockwarden.core.values import Hash
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 from lockwarden.tui.render.prose import QUIET, render_heading, render_message, wrap_hanging
 from lockwarden.tui.render.root_names import name_root
 from lockwarden.tui.render.styles import ColorRole, Indicator

@@ -12,7 +12,7 @@ from lockwarden.core.reports.model.diffs import Sign, compute_diff
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.review.editing.writing import find_unsaved_decisions
 from lockwarden.core.review.model.decisions import Decision
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 from lockwarden.core.workspace.changes.edited_files import EditedFile
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, wrap_hanging

@@ -8,7 +8,7 @@ from textual.content import Content
 from lockwarden.core.commands.commit_preview.commit_verdict import Answer, CommitVerdict
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.text.amounts import summarize_names
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.styles import ATTENTION, SEVERITIES
 from lockwarden.tui.render.text import measure_width, render_plain

@@ -5,12 +5,12 @@ from collections.abc import Iterator
 from textual.content import Content
 from textual.style import Style
 
-from lockwarden.core.evidence.observations import ComputedLocally, OtherSignature
-from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.authentication.evidence.observations import ComputedLocally, OtherSignature
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.web_links import web_link
+from lockwarden.core.values.urls.web_links import web_link
 from lockwarden.tui.render.text import render_plain
 
 

@@ -6,7 +6,7 @@ from lockwarden.core.reports.build_summary import BUILD_HEADING, list_module_cha
 from lockwarden.core.reports.model.diffs import DiffLine, Sign
 from lockwarden.core.review.contents.build_comparison import BuildComparison
 from lockwarden.core.review.contents.package_diff import FileDiff, PackageDiff
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 
 _SIGNS = {sign.value: sign for sign in (Sign.SAME, Sign.ADDED, Sign.REMOVED)}
 

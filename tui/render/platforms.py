@@ -6,13 +6,13 @@ from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.coverage.chain import ChainVerdict
-from lockwarden.core.coverage.matrix import CoverageMatrix
-from lockwarden.core.coverage.outcomes import Coverage, Installability
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.platform_concerns import list_platforms
+from lockwarden.core.review.coverage.chain import ChainVerdict
+from lockwarden.core.review.coverage.matrix import CoverageMatrix
+from lockwarden.core.review.coverage.outcomes import Coverage, Installability
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Platform
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.hints import render_hint_text

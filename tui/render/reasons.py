@@ -5,8 +5,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from msgspec import Struct
 from textual.content import Content
 
-from lockwarden.core.evidence.observations import ComputedLocally
-from lockwarden.core.evidence.source_answers import Audit, Problem, format_source
+from lockwarden.core.authentication.evidence.observations import ComputedLocally
+from lockwarden.core.authentication.evidence.source_answers import Audit, format_source
+from lockwarden.core.authentication.keys.signing_keys import KeySeen
 from lockwarden.core.reports.model.configuration_lines import format_configuration_line
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.reports.model.policy_lines import describe_context
@@ -20,8 +21,8 @@ from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
-from lockwarden.core.values.mentions import mentions
-from lockwarden.core.values.signing_keys import KeySeen
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.mentions import mentions
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import (
     QUIET,

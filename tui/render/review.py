@@ -5,7 +5,7 @@ from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.git_commands import render_finish
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import render_hint, render_message, wrap_hanging

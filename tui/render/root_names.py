@@ -5,8 +5,8 @@ from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.values.text.printable import escape_controls
 from lockwarden.tui.render.text import measure_width, shorten, shorten_middle
 
 _ELLIPSIS: Final = "…"

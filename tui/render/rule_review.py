@@ -4,8 +4,8 @@ from collections.abc import Iterable, Iterator
 
 from textual.content import Content
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.values import Severity
+from lockwarden.core.values.problem import Problem
 from lockwarden.tui.render.prose import wrap_hanging
 from lockwarden.tui.render.styles import SEVERITIES
 from lockwarden.tui.render.text import render_plain

@@ -1,6 +1,6 @@
 """Short source names for titles and table cells."""
 
-from lockwarden.core.evidence.source_answers import DIRECT
+from lockwarden.core.authentication.evidence.source_answers import DIRECT
 
 
 def format_source_label(source_id: str) -> str:

@@ -11,7 +11,8 @@ from typing import Final
 from msgspec import Struct
 from textual.content import Content
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.keys.signing_keys import KeyState
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.hash_results import HashResult
@@ -22,7 +23,6 @@ from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Severity
 from lockwarden.core.values.problem_codes import ProblemCode
-from lockwarden.core.values.signing_keys import KeyState
 
 DASH: Final = "\N{EN DASH}"
 """An empty table cell."""

@@ -12,7 +12,7 @@ from typing import Final
 from rich.cells import cell_len
 from textual.content import Content
 
-from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.text.printable import escape_controls
 
 MAX_DISPLAY_LENGTH: Final = 4000
 """The maximum number of characters shown per value. Reports contain the full value."""

@@ -8,7 +8,7 @@ from textual.content import Content
 from lockwarden.core.review.editing.write_warnings import Consequence, WriteWarning
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import render_hint, render_message
 from lockwarden.tui.render.reasons import format_provider_name

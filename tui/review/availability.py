@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.gate.responses import has_missing_response

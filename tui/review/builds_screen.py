@@ -9,11 +9,11 @@ from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
 from textual.content import Content
 
-from lockwarden.core.evidence.events import AuditEvent
-from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.audit.progress import ProgressSnapshot, ProgressTracker
+from lockwarden.core.authentication.evidence.events import AuditEvent
 from lockwarden.core.review.contents.verified_packages import UnavailablePackage
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.builds import render_builds

@@ -9,7 +9,6 @@ from typing import Final
 
 from textual.screen import Screen
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.editing.bulk_decisions import accept_suggested, decide_next
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import build_hash_keys, find_hash_row
@@ -19,7 +18,8 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.text import shorten_hash
 from lockwarden.tui.review.other_roots import OtherRoots

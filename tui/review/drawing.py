@@ -13,7 +13,7 @@ from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.editing.write_warnings import apply_decisions, build_provider_matrix
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.entry_diffs import render_diffs, render_edit, render_unsaved_edits
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.hints import expand_keys, use_keys_of

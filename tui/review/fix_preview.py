@@ -8,7 +8,7 @@ from msgspec import Struct
 from textual.binding import Binding, BindingType
 from textual.content import Content
 
-from lockwarden.core.fix.model import EntryFix, FixedFile, list_configuration_edits
+from lockwarden.core.commands.repair_plans.model import EntryFix, FixedFile, list_configuration_edits
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.diffs import DiffLine, compute_file_diffs
 from lockwarden.core.reports.model.grouping import ProviderNames
@@ -17,10 +17,10 @@ from lockwarden.core.reports.model.summary import SharedConcern, Summary
 from lockwarden.core.reports.text.hold_rows import describe_constraint_edits
 from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.candidate_versions import rank_release
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_heading, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import ATTENTION, SEVERITIES

@@ -5,8 +5,8 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.commands.loading import Selection
-from lockwarden.core.fix.model import EntryFix, FixedFile
+from lockwarden.core.commands.loading.state import Selection
+from lockwarden.core.commands.repair_plans.model import EntryFix, FixedFile
 from lockwarden.core.values import Action
 from lockwarden.core.values.hints import suggests
 from lockwarden.core.workspace.layout.roots import resolve_path

@@ -9,8 +9,8 @@ from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
 from textual.content import Content
 
-from lockwarden.core.fix.model import FixedFile, FixResult
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.keys.signing_keys import KeySeen
+from lockwarden.core.commands.repair_plans.model import FixedFile, FixResult
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.findings import format_release
 from lockwarden.core.review.evaluation.entry import review_provider
@@ -19,10 +19,10 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import ProblemCode, Version
 from lockwarden.core.values.hints import find_remedy
 from lockwarden.core.values.remedies import LockVersion, PinKey
-from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.keys.rotation import render_comparison
 from lockwarden.tui.render.explanation import render_status
 from lockwarden.tui.render.hints import expand_keys

@@ -4,9 +4,9 @@ from collections.abc import Callable, Iterable, Sequence
 
 from textual.screen import Screen
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.review import Review, SelectPackages
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.problem import Problem
 from lockwarden.tui.review.stale_input_guard import JUST_CHANGED
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.review_app import get_review_app

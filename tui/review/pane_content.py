@@ -9,7 +9,7 @@ from textual.content import Content
 
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_concerns import KEY_CODES
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.mirrors.subject import omit_repeated_mismatches
 from lockwarden.tui.render import explanation
 from lockwarden.tui.render.entry_diffs import render_inline_diffs

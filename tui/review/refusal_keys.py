@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from functools import partial
 
-from lockwarden.core.fix.model import FixResult
+from lockwarden.core.commands.repair_plans.model import FixResult
 from lockwarden.core.reports.model.findings import iter_file_level_findings
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.hints import Remedy, find_remedy

@@ -3,8 +3,8 @@
 from functools import partial
 from pathlib import Path
 
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import SaveError
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.core.workspace.changes.edited_files import EditedFile, FileKind
 from lockwarden.tui.screens.file_edits import FileEdit, Proposal
 from lockwarden.tui.screens.review_app import ReviewApp

@@ -16,7 +16,7 @@ from textual.widgets import Button, Input, Label, Static
 
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
-from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.text.printable import escape_controls
 from lockwarden.tui.render.prose import wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.styles import describe_row_verdict

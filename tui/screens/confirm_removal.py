@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable
 from textual.screen import Screen
 
 from lockwarden.core.review.editing.write_warnings import WriteWarning, list_unprotected_providers
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.text import shorten
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen

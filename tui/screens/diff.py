@@ -13,7 +13,7 @@ from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.editing.write_warnings import WriteWarning
 from lockwarden.core.review.editing.writing import WriteConcern, find_write_concerns
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.prose import render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.root_names import name_root

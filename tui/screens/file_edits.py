@@ -7,14 +7,14 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.diffs import DiffLine, compute_diff, compute_file_diffs
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.approvals.model import Approvals
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values import Hash
-from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import LockwardenError, PartlyWrittenError
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.text import format_relative_path
 from lockwarden.tui.state.history import ApprovedHash, WrittenFile

@@ -9,7 +9,7 @@ from textual.content import Content
 
 from lockwarden.core.reports.model.diffs import DiffLine
 from lockwarden.core.reports.model.release_groups import RootEntry, summarize_roots
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.entry_diffs import render_proposed_diffs
 from lockwarden.tui.render.facts import list_proposed_facts, render_facts
 from lockwarden.tui.render.prose import QUIET, render_heading

@@ -6,12 +6,12 @@ from typing import Final
 from msgspec.structs import replace
 from textual.content import Content
 
-from lockwarden.core.cli_config.describe_methods import describe_selection
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.sources.cli_config.describe_methods import describe_selection
 from lockwarden.core.values import Platform, Severity
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.styles import ATTENTION, DASH, OUTCOMES, SEVERITIES, Indicator, render_glyph

@@ -10,14 +10,14 @@ from textual.worker import Worker, WorkerState
 
 from lockwarden.core.audit.source_selection.configured_sources import get_repository_template
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import Outcome, SourceKind
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProviderAddress
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError, LockwardenError, NotThereError
 from lockwarden.core.values.hints import join_hints
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.oci_templates import expand_repository
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message
 from lockwarden.tui.render.styles import OUTCOMES, TONES, WAITING, Indicator
 from lockwarden.tui.render.text import join_lines, render_plain, shorten_start

@@ -10,15 +10,15 @@ from msgspec import Struct
 from lockwarden.core.audit.source_selection.added_sources import add_saved_sources, declare_in_house
 from lockwarden.core.audit.source_selection.configured_sources import is_served
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
-from lockwarden.core.evidence.source_answers import DIRECT, Audit, SourceKind, SourceRef
+from lockwarden.core.authentication.evidence.source_answers import DIRECT, Audit, SourceKind, SourceRef
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.mirror_locations import comparable_location
-from lockwarden.core.values.urls import format_mirror_url
+from lockwarden.core.values.urls.mirror_locations import comparable_location
+from lockwarden.core.values.urls.parsing import format_mirror_url
 from lockwarden.tui.sources.release_results import (
     Comparison,
     ReleaseResult,

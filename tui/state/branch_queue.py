@@ -13,8 +13,8 @@ from lockwarden.core.reports.model.concerns import Attention
 
 if TYPE_CHECKING:  # Most sessions never open the list.
     from lockwarden.core.commands.branch_review.listing import BranchListing, ListedBranch
-    from lockwarden.core.git.model import Commit
     from lockwarden.core.reports.model.reviewed_branch import ReviewedBranch
+    from lockwarden.core.workspace.git.model import Commit
 
 
 class BranchVerdict(Struct, frozen=True, kw_only=True):

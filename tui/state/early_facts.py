@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow

@@ -5,13 +5,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.policy.model import DenyRule, TrustedKey
 from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem
 from lockwarden.core.reports.model.problems import ProblemKey
+from lockwarden.core.trust.policy.model import DenyRule, TrustedKey
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.amounts import summarize_names
-from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import summarize_names
+from lockwarden.core.values.text.shell_words import quote_word
 from lockwarden.core.workspace.changes.edited_files import EditedFile, FileKind
 
 _KEY_ID_DIGITS: Final = 16

@@ -9,7 +9,6 @@ from typing import Final, NamedTuple
 
 from msgspec import Struct
 
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.diffs import Sign
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
@@ -18,6 +17,7 @@ from lockwarden.core.review.changes.model import BaseSide, filter_comparable_sid
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.session import Session

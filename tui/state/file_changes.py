@@ -6,12 +6,12 @@ from pathlib import Path
 
 from msgspec import Struct
 
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.editing.write_warnings import WriteWarning, collect_write_warnings
 from lockwarden.core.review.editing.writing import snapshot_write_concerns
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.tui.state.files import Files
 
 

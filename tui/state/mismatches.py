@@ -1,6 +1,6 @@
 """Find the hashes that an open package mismatch is about. They are only shown, and no verdict reads them."""
 
-from lockwarden.core.evidence.observations import ComputedLocally
+from lockwarden.core.authentication.evidence.observations import ComputedLocally
 from lockwarden.core.reports.model.hash_results import HashResult
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview

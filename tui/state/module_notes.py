@@ -4,11 +4,11 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.concerns import Concern, convert_problem
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.hints import Action, suggests
+from lockwarden.core.values.problem import Problem
 
 
 def describe_unread_modules(review: Review) -> Concern | None:

@@ -9,15 +9,15 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.modules.rules.acceptance import can_accept_in_bulk
-from lockwarden.core.modules.rules.findings import collect_module_findings
-from lockwarden.core.modules.rules.pin_plan import find_pin_blocker
+from lockwarden.core.review.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
+from lockwarden.core.review.modules.rules.acceptance import can_accept_in_bulk
+from lockwarden.core.review.modules.rules.findings import collect_module_findings
+from lockwarden.core.review.modules.rules.pin_plan import find_pin_blocker
 from lockwarden.core.values.errors import LockwardenError, OwnFileError
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 
 if TYPE_CHECKING:
-    from lockwarden.core.module_audit.files import RootModuleState
+    from lockwarden.core.audit.modules.files import RootModuleState
 
 _KEYS = (("⟨query modules⟩", "reload"), ("⟨modules back⟩", "go back"))
 

@@ -7,11 +7,11 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.lockfile.summaries import IN_CONFLICT
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.terraform.lockfile.summaries import IN_CONFLICT
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import GitError, InputError, LockwardenError, OwnFileError
+from lockwarden.core.values.problem import Problem
 
 CONFLICT_CODES: Final = frozenset(summary.code for summary in IN_CONFLICT)
 _RELOAD: Final = ("⟨rerun⟩", "reload")

@@ -8,10 +8,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.lockfile.read import parse_lock_file
-from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.reports.model.release_groups import RootEntry
 from lockwarden.core.review.changes.comparison import Comparison
 from lockwarden.core.review.changes.model import BaseSide
@@ -19,6 +16,9 @@ from lockwarden.core.review.changes.registry_moves import find_registry_moves
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.model.decisions import Decisions
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.terraform.lockfile.read import parse_lock_file
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.tui.state.entry_diffs import EntryDiff, list_entry_diffs
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.overview import Overview, OverviewBuilder

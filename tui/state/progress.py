@@ -9,7 +9,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.events import (
+from lockwarden.core.authentication.evidence.events import (
     AuditEvent,
     AuditFinished,
     AuditPlanned,
@@ -26,9 +26,9 @@ from lockwarden.core.evidence.events import (
     RequestSent,
     RetryScheduled,
 )
-from lockwarden.core.evidence.source_answers import Audit, format_source
+from lockwarden.core.authentication.evidence.source_answers import Audit, format_source
 from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.amounts import format_count, format_size
+from lockwarden.core.values.text.amounts import format_count, format_size
 
 
 class Phase(StrEnum):

@@ -6,10 +6,10 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.conflicts.merge import MergeChoices, ResolvedProvider
-from lockwarden.core.conflicts.resolution import ResolvedFile
-from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
+from lockwarden.core.extras.conflicts.merge import MergeChoices, ResolvedProvider
+from lockwarden.core.extras.conflicts.resolution import ResolvedFile
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.values import Version
 from lockwarden.core.values.errors import LockFileInvalidError, LockwardenError
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind

@@ -5,12 +5,12 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.rule_problems import list_rule_problems
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.rule_comparison import RuleComparison
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 from lockwarden.tui.state.files import Files, with_sessions
 from lockwarden.tui.state.session import Session
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.release_scope.requested_platforms import add_policy_platforms, resolve_platforms
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.reports.model.file_results import build_file_result
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.editing.writing import find_unsaved_decisions
@@ -19,6 +19,7 @@ from lockwarden.core.review.model.decisions import Decisions
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform, Severity
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.workspace.changes.edited_files import EditedFile, FileKind
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Progress

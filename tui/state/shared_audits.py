@@ -5,7 +5,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.events import EarlierAudited, ProviderAudited, ProviderPartlyAudited
+from lockwarden.core.authentication.evidence.events import EarlierAudited, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.evaluation.final_errors import add_final_errors, keep_final_errors
 from lockwarden.core.review.review import Review

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform
 from lockwarden.core.values.platforms import POPULARITY, by_popularity

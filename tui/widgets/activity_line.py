@@ -6,7 +6,7 @@ from typing import Final
 from textual.content import Content
 from textual.widgets import Static
 
-from lockwarden.core.evidence.pulse import (
+from lockwarden.core.audit.progress import (
     STALL_SECONDS,
     ProgressSnapshot,
     describe_retry,

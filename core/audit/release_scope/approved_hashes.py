@@ -6,10 +6,10 @@ No package of the origin has the `h1` of a patched build. A search for that hash
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import ComputedLocally, Observation
-from lockwarden.core.evidence.source_answers import SourceResult
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.observations import ComputedLocally, Observation
+from lockwarden.core.authentication.evidence.source_answers import SourceResult
 from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.hashes import H1
 

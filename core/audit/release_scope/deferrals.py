@@ -3,9 +3,9 @@
 from collections.abc import Mapping, Sequence
 
 from lockwarden.core.audit.release_scope.release_plans import Deferral, PlatformChoice
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.runs.deferral import find_deferrable_releases
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.platforms import current_platform
 

@@ -11,16 +11,17 @@ from pathlib import Path
 
 from msgspec import Struct
 
-from lockwarden.core.cache.unpacked_packages import inspect_directory, list_executables, measure_directory
-from lockwarden.core.evidence.source_answers import Audit, InstalledCopy, PackageFacts, Problem, SourceKind
+from lockwarden.core.authentication.evidence.source_answers import Audit, InstalledCopy, PackageFacts, SourceKind
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import evaluate_locked_hash
+from lockwarden.core.sources.cache.unpacked_packages import inspect_directory, list_executables, measure_directory
 from lockwarden.core.sources.package_content import find_start_problem
 from lockwarden.core.values import Hash, ProblemCode
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 
 
 class Installation(Struct, frozen=True):

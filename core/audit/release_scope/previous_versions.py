@@ -5,12 +5,12 @@ from collections.abc import Collection, Iterable
 
 from lockwarden.core.audit.release_scope.approved_hashes import ApprovedHashes, find_approved_hashes
 from lockwarden.core.audit.release_scope.release_plans import RegistryTrust, ReleasePlan
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.changes.precedents import identify_release
 from lockwarden.core.review.changes.protection_rules import can_count_lost_platforms
 from lockwarden.core.review.checks.accepted_signers import find_stand_in
 from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.hashes import H1
 

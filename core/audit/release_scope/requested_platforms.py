@@ -9,8 +9,14 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
-from lockwarden.core.evidence.platform_names import suggest_platform, translate_platform
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult, format_source
+from lockwarden.core.authentication.evidence.platform_names import suggest_platform, translate_platform
+from lockwarden.core.authentication.evidence.source_answers import (
+    Audit,
+    Outcome,
+    PackageFacts,
+    SourceResult,
+    format_source,
+)
 from lockwarden.core.review.hints.version_advice import explain_failing_platform
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import Platform, ProviderAddress

@@ -12,8 +12,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.changes.other_versions import rank_other_versions
 from lockwarden.core.review.replacements.model import (
     Answer,
@@ -24,6 +23,7 @@ from lockwarden.core.review.replacements.model import (
 )
 from lockwarden.core.review.replacements.rules import RecordComparison
 from lockwarden.core.review.replacements.served import ServedRelease, select_h1, select_zh
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import ClientSettings, Hash, Version
 from lockwarden.core.values.errors import SourceError
 

@@ -12,9 +12,8 @@ from lockwarden.core.audit.plan import open_runners, plan_audit
 from lockwarden.core.audit.replacements.hash_search import RecordSearch, Sources
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
-from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.authentication.evidence.events import EventCallback
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
 from lockwarden.core.review.replacements.model import (
@@ -26,6 +25,7 @@ from lockwarden.core.review.replacements.model import (
 )
 from lockwarden.core.review.replacements.rules import compare_records
 from lockwarden.core.review.review import Review, SelectPackages
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.context_finder import ContextFinder

@@ -19,7 +19,7 @@ from typing import Final, Protocol
 from lockwarden.core.audit.release_scope.approved_hashes import ApprovedHashes
 from lockwarden.core.audit.scheduling.opened_sources import OpenedSources, PackageKey
 from lockwarden.core.audit.scheduling.platform_hints import PlatformHint
-from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.own_builds.locked_builds import ApprovedBuilds
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Hash, Platform

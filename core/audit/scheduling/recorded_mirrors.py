@@ -6,8 +6,8 @@ It has fewer if its mirror was compared only on the requested platforms. Neither
 
 from lockwarden.core.audit.release_scope.release_plans import ReleasePlan
 from lockwarden.core.audit.scheduling.platform_search import find_matching_platforms
-from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.authentication.evidence.events import ignore_event
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.outages.unrecorded_guesses import is_recorded
 from lockwarden.core.sources.interface import Source
 from lockwarden.core.values import Platform

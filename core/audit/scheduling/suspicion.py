@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from lockwarden.core.evidence.source_answers import SourceResult
+from lockwarden.core.authentication.evidence.source_answers import SourceResult
 from lockwarden.core.values import Hash, Platform, Severity
 from lockwarden.core.values.hashes import H1, ZH
 

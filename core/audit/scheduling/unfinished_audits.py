@@ -6,12 +6,13 @@ from typing import Final, Self
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
 from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values import Action, Hint, Platform, ProblemCode, Severity
-from lockwarden.core.values.amounts import format_seconds
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_seconds
 
 
 class Interruption(Struct, frozen=True, kw_only=True):

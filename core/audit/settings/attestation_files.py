@@ -4,8 +4,8 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.signing.cosign.attestations import MAX_BUNDLES, AttestationBundle, parse_attestation_bundles
-from lockwarden.core.signing.cosign.strict_json import EvidenceError
+from lockwarden.core.authentication.cosign.attestations import MAX_BUNDLES, AttestationBundle, parse_attestation_bundles
+from lockwarden.core.authentication.cosign.strict_json import EvidenceError
 from lockwarden.core.system.project_files import read_project_file
 from lockwarden.core.values.errors import InputError, OwnFileError
 

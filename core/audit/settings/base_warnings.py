@@ -3,13 +3,13 @@
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 
-from lockwarden.core.git.branches import find_upstream_behind
-from lockwarden.core.git.executable import Git
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.values import Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import GitError, ToolError
-from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.values.text.shell_words import quote_word
+from lockwarden.core.workspace.git.branches import find_upstream_behind
+from lockwarden.core.workspace.git.executable import Git
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 
 def check_base_branch(base: str, untrusted: UntrustedPaths, environ: Mapping[str, str]) -> Iterator[Diagnostic]:

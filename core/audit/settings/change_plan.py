@@ -7,7 +7,7 @@ from enum import Enum, auto
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.git.model import AutomaticBase, PushSides
+from lockwarden.core.workspace.git.model import AutomaticBase, PushSides
 
 
 class BaseOrigin(Enum):

@@ -14,28 +14,37 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.audit.settings.base_guards import check_helper_path, remove_untrusted_mirrors
 from lockwarden.core.audit.source_selection.configured_sources import list_configured_sources
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.cli_config.base_guards import check_helper_path, remove_untrusted_mirrors
-from lockwarden.core.cli_config.credentials.netrc import Netrc, load_netrc
-from lockwarden.core.cli_config.credentials.stores import create_oci_credential_store, create_token_store, find_helper
-from lockwarden.core.cli_config.credentials.tokens import TokenStore
-from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.method_selection import resolve_installation
-from lockwarden.core.cli_config.parser.files import ON_DISK, ConfigFiles
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment, list_implied_mirrors
-from lockwarden.core.cli_config.parser.settings import BasicCredential, CliConfig, ProviderInstallation, TokenCredential
-from lockwarden.core.evidence.source_answers import SourceKind
-from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
 from lockwarden.core.reports.model.result import UsedConfiguration
+from lockwarden.core.sources.cli_config.credentials.netrc import Netrc, load_netrc
+from lockwarden.core.sources.cli_config.credentials.stores import (
+    create_oci_credential_store,
+    create_token_store,
+    find_helper,
+)
+from lockwarden.core.sources.cli_config.credentials.tokens import TokenStore
+from lockwarden.core.sources.cli_config.loading import load_cli_config
+from lockwarden.core.sources.cli_config.method_selection import resolve_installation
+from lockwarden.core.sources.cli_config.parser.files import ON_DISK, ConfigFiles
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment, list_implied_mirrors
+from lockwarden.core.sources.cli_config.parser.settings import (
+    BasicCredential,
+    CliConfig,
+    ProviderInstallation,
+    TokenCredential,
+)
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.values import Client
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.workspace.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.workspace.installed_providers import VENDORED_MIRROR
 
 if TYPE_CHECKING:
-    from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore
-    from lockwarden.core.oci.credentials import OciCredential
+    from lockwarden.core.sources.cli_config.credentials.oci_credentials import OciCredentialStore
+    from lockwarden.core.sources.oci.credentials import OciCredential
 
 _MAX_RETRIES: Final = 100
 _MAX_TIMEOUT_SECONDS: Final = 86_400
@@ -174,7 +183,7 @@ class ConfiguredOciCredentials(Struct, frozen=True):
 
     def lookup(self, domain: str, repository: str) -> OciCredential | None:
         """Return the repository's credentials, or None for anonymous access. May block. Raises NoAnswerError."""
-        from lockwarden.core.oci.credentials import OciCredential
+        from lockwarden.core.sources.oci.credentials import OciCredential
 
         result = self.configured.oci_credentials.find(domain, repository, catch_all=self.catch_all)
         match result.credential:

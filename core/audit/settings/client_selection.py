@@ -3,10 +3,10 @@
 from collections.abc import Iterable
 from pathlib import Path
 
-from lockwarden.core.cli_config.parser.reading import read_bytes
-from lockwarden.core.hcl.syntax import SyntaxProblem
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.lockfile.read import client_named_in
+from lockwarden.core.sources.cli_config.parser.reading import read_bytes
+from lockwarden.core.terraform.hcl.syntax import SyntaxProblem
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.read import client_named_in
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError, LockFileError
 from lockwarden.core.workspace.context_finder import ContextFinder

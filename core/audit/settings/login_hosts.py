@@ -14,8 +14,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 from urllib.parse import urlsplit
 
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 if TYPE_CHECKING:
     from lockwarden.core.workspace.baseline.module_calls import BaseModuleCalls
@@ -57,8 +57,8 @@ class LoginHosts:
     @cached_property
     def base_calls(self) -> list[BaseModuleCalls]:
         """A repository whose base cannot be read allows no host. The check reports that error."""
-        from lockwarden.core.git.repository import open_repository
         from lockwarden.core.workspace.baseline.module_calls import BaseModuleCalls
+        from lockwarden.core.workspace.git.repository import open_repository
 
         calls = []
         for root in self._roots:
@@ -90,7 +90,7 @@ def get_login_host(url: str) -> str:
 
 def _list_remote_urls(root: Path, environ: Mapping[str, str]) -> Iterator[str]:
     """Read the remotes from `.git/config`, which a change cannot edit."""
-    from lockwarden.core.git.executable import Git
+    from lockwarden.core.workspace.git.executable import Git
 
     arguments = ("config", "--local", "-z", "--get-regexp", r"^remote\..*\.url$")
     try:

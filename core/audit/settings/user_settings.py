@@ -19,14 +19,14 @@ from msgspec import Struct
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.settings.options import parse_platform_choice
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec, parse_source_spec
-from lockwarden.core.cache.size_limit import parse_cache_size
+from lockwarden.core.sources.cache.size_limit import parse_cache_size
 from lockwarden.core.values import Platform
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import InputError, SettingsError
-from lockwarden.core.values.late_patterns import LazyPattern
-from lockwarden.core.values.printable import escape_controls
-from lockwarden.core.values.terminals import ColourMode, GlyphSet
-from lockwarden.core.values.text_encoding import decode_text
+from lockwarden.core.values.text.encoding import decode_text
+from lockwarden.core.values.text.late_patterns import LazyPattern
+from lockwarden.core.values.text.printable import escape_controls
+from lockwarden.core.values.text.terminals import ColourMode, GlyphSet
 
 MAX_BYTES: Final = 64 * 1024
 NAMES: Final = ("theme", "signs", "color", "editor", "sources", "platforms", "cache_size", "columns", "keys")

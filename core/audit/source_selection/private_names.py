@@ -10,11 +10,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.source_selection.configured_sources import is_served
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import SourceKind
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.policy.in_house import find_common_declarations
-from lockwarden.core.policy.model import Policy
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
 from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.trust.policy.in_house import find_common_declarations
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
 

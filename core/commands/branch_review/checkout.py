@@ -15,19 +15,19 @@ from lockwarden.core.commands.branch_review.selection import (
     resolve_branch,
     select_base,
 )
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.git.model import Commit
-from lockwarden.core.git.private.git_directory import write_git_directory
-from lockwarden.core.git.private.working_tree import PrivateTree
-from lockwarden.core.git.repository import Repository, open_repository
-from lockwarden.core.git.trees import format_git_path
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.model.reviewed_branch import ReviewedBranch
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, InputError, UnknownRevisionError
-from lockwarden.core.values.printable import escape_controls
-from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.printable import escape_controls
+from lockwarden.core.values.text.shell_words import quote_word
+from lockwarden.core.workspace.git.model import Commit
+from lockwarden.core.workspace.git.private.git_directory import write_git_directory
+from lockwarden.core.workspace.git.private.working_tree import PrivateTree
+from lockwarden.core.workspace.git.repository import Repository, open_repository
+from lockwarden.core.workspace.git.trees import format_git_path
 
 _SUBMODULE_MODE: Final = b"160000"
 

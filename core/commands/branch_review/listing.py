@@ -8,11 +8,17 @@ from typing import NamedTuple
 from msgspec import Struct
 
 from lockwarden.core.commands.branch_review.selection import parse_date, shorten_ref
-from lockwarden.core.git.branches import Branch, list_shared_branches
-from lockwarden.core.git.executable import Git
-from lockwarden.core.git.objects import read_all_small_blobs, read_object
-from lockwarden.core.git.revisions import is_shallow
-from lockwarden.core.git.topic_branches import (
+from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.read import parse_lock_file
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
+from lockwarden.core.values import Hash, ProviderAddress, Version
+from lockwarden.core.values.errors import GitError, InputError, LockFileError
+from lockwarden.core.workspace.git.branches import Branch, list_shared_branches
+from lockwarden.core.workspace.git.executable import Git
+from lockwarden.core.workspace.git.objects import read_all_small_blobs, read_object
+from lockwarden.core.workspace.git.revisions import is_shallow
+from lockwarden.core.workspace.git.topic_branches import (
     BranchTip,
     FileChange,
     find_fork_points,
@@ -21,13 +27,7 @@ from lockwarden.core.git.topic_branches import (
     list_missing_objects,
     select_topic_branches,
 )
-from lockwarden.core.git.trees import find_tree_entry
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.lockfile.read import parse_lock_file
-from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
-from lockwarden.core.values import Hash, ProviderAddress, Version
-from lockwarden.core.values.errors import GitError, InputError, LockFileError
+from lockwarden.core.workspace.git.trees import find_tree_entry
 
 
 class ProviderChange(NamedTuple):

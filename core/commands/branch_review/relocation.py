@@ -11,13 +11,13 @@ from pathlib import Path
 from typing import Any, Final
 
 from lockwarden.core.commands.branch_review.checkout import BranchCheckout
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.system.environment import get_environ, replace_environ
 from lockwarden.core.system.on_demand import supply_on_demand
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.mirror_locations import map_source_directory
-from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.text.printable import escape_controls
+from lockwarden.core.values.urls.mirror_locations import map_source_directory
 from lockwarden.core.workspace.files.policy_files import POLICY_VARIABLE
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 _OWN_FILE_OPTIONS: Final = ("evidence", "evidence_signers")
 _OWN_FILE_LISTS: Final = ("attestations", "journals")

@@ -7,17 +7,17 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.cli_config.base_guards import guard_programs
-from lockwarden.core.git.automatic_base import choose_base
-from lockwarden.core.git.branches import list_shared_branches
-from lockwarden.core.git.executable import Git
-from lockwarden.core.git.model import BaseKind, Commit
-from lockwarden.core.git.repository import Repository, open_repository
-from lockwarden.core.git.revisions import is_shallow
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.audit.settings.base_guards import guard_programs
 from lockwarden.core.values.errors import GitError, InputError, UnknownRevisionError
-from lockwarden.core.values.printable import escape_controls
-from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.values.text.printable import escape_controls
+from lockwarden.core.values.text.shell_words import quote_word
+from lockwarden.core.workspace.git.automatic_base import choose_base
+from lockwarden.core.workspace.git.branches import list_shared_branches
+from lockwarden.core.workspace.git.executable import Git
+from lockwarden.core.workspace.git.model import BaseKind, Commit
+from lockwarden.core.workspace.git.repository import Repository, open_repository
+from lockwarden.core.workspace.git.revisions import is_shallow
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 _OPERATION: Final = "find the branch"
 _HEADS: Final = "refs/heads/"

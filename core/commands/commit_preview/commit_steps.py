@@ -6,18 +6,18 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.approvals.model import SIGNATURE_FILES
 from lockwarden.core.commands.hooks.offline_checks import validate_policy
-from lockwarden.core.commands.loading import LoadedState
-from lockwarden.core.git.changes import ChangedPaths
-from lockwarden.core.git.paths import resolve_parent
-from lockwarden.core.git.staging import StagedPaths, UnstagedPaths
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.tfconfig.parsing.names import UNIT_FILE, is_configuration
+from lockwarden.core.commands.loading.state import LoadedState
+from lockwarden.core.terraform.configuration.parsing.names import UNIT_FILE, is_configuration
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.trust.approvals.model import SIGNATURE_FILES
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.values.text.shell_words import quote_word
 from lockwarden.core.workspace.changes.edited_files import FileKind
 from lockwarden.core.workspace.changes.uncommitted import PendingCommit, UnstagedWork
+from lockwarden.core.workspace.git.changes import ChangedPaths
+from lockwarden.core.workspace.git.paths import resolve_parent
+from lockwarden.core.workspace.git.staging import StagedPaths, UnstagedPaths
 from lockwarden.core.workspace.layout.roots import RepositoryModel, resolve_path
 
 _CACHES: Final = frozenset({".terraform", ".terragrunt-cache"})

@@ -8,9 +8,6 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.summaries import IN_CONFLICT
-from lockwarden.core.policy.model import Rule, SavedSources
 from lockwarden.core.reports.model.commit_concerns import is_rejection, may_block_commit, name_edited_rules
 from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
@@ -22,7 +19,10 @@ from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.runs.skipped_entries import explain_inherited_skip, find_skipped_providers
+from lockwarden.core.terraform.lockfile.summaries import IN_CONFLICT
+from lockwarden.core.trust.policy.model import Rule, SavedSources
 from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.workspace.changes.uncommitted import HookInput, PendingCommit
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 

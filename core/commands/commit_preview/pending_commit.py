@@ -19,15 +19,10 @@ from lockwarden.core.commands.hooks.offline_checks import (
     validate_edited_rules,
 )
 from lockwarden.core.commands.hooks.root_selection import iter_unnamed_lock_files
-from lockwarden.core.commands.loading import LoadedState, Selection, add_configurations, mark_other_registries
-from lockwarden.core.git.changes import ChangedPaths
-from lockwarden.core.git.paths import resolve_parent
-from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.revisions import is_head_unborn
-from lockwarden.core.git.staging import StagedPaths, list_staged_paths
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.commands.loading.state import LoadedState, Selection, add_configurations, mark_other_registries
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.errors import ApprovalsError, GitError, LockwardenError, PolicyError
 from lockwarden.core.workspace.baseline.baselines import HEAD
@@ -40,6 +35,11 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile, capture_load_errors, load_lock_files
 from lockwarden.core.workspace.discovery.unlocked_roots import check_unlocked_roots
 from lockwarden.core.workspace.files.tracked_lock_files import search_tree
+from lockwarden.core.workspace.git.changes import ChangedPaths
+from lockwarden.core.workspace.git.paths import resolve_parent
+from lockwarden.core.workspace.git.repository import Repository
+from lockwarden.core.workspace.git.revisions import is_head_unborn
+from lockwarden.core.workspace.git.staging import StagedPaths, list_staged_paths
 from lockwarden.core.workspace.layout.roots import format_path_from, resolve_path
 
 SettingsFor = Callable[[LockFile], ClientSettings]

@@ -10,13 +10,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.commands.loading import LoadedState
-from lockwarden.core.git.model import BaseKind
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.commands.loading.state import LoadedState
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.errors import ApprovalsError, PolicyError
 from lockwarden.core.workspace.changes.uncommitted import HookInput, PendingCommit, RulesBranch
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.git.model import BaseKind
 
 _SHORT_ID_DIGITS: Final = 7
 _START_ID_DIGITS: Final = 12

@@ -10,15 +10,15 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.git.listing import list_commit_files
-from lockwarden.core.git.model import Commit
-from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.revisions import find_merge_base
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.changes.affected_roots import AffectedRoots
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.git.listing import list_commit_files
+from lockwarden.core.workspace.git.model import Commit
+from lockwarden.core.workspace.git.repository import Repository
+from lockwarden.core.workspace.git.revisions import find_merge_base
 
 _CONFIGURATION_SUFFIXES: Final = (".hcl", ".hcl.json", ".tf", ".tf.json", ".tofu", ".tofu.json")
 _TOP: Final = Path()

@@ -6,16 +6,16 @@ from pathlib import Path
 
 from lockwarden.core.commands.hooks.commit_range import HookRange, list_differences, read_hook_range
 from lockwarden.core.commands.hooks.root_selection import filter_in_scope
-from lockwarden.core.git.listing import list_commit_files, list_tracked_files
-from lockwarden.core.git.merge_sides import read_announced_heads
-from lockwarden.core.git.paths import resolve_parent
-from lockwarden.core.git.revisions import find_merge_base
-from lockwarden.core.git.staging import list_staged_paths
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
+from lockwarden.core.workspace.git.listing import list_commit_files, list_tracked_files
+from lockwarden.core.workspace.git.merge_sides import read_announced_heads
+from lockwarden.core.workspace.git.paths import resolve_parent
+from lockwarden.core.workspace.git.revisions import find_merge_base
+from lockwarden.core.workspace.git.staging import list_staged_paths
 
 
 def resolve_hook_baseline(finder: ContextFinder) -> Baseline:

@@ -10,9 +10,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.commands.hooks.root_selection import Survey, filter_in_scope, iter_tracked, may_need_repair
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.discovery.lock_files import attach_context, load_lock_file
 

@@ -7,11 +7,11 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.modules.model.listing import ModuleListing
-from lockwarden.core.modules.rules.before_ci import leave_to_ci
-from lockwarden.core.modules.rules.review import ModuleReview
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.review.modules.model.listing import ModuleListing
+from lockwarden.core.review.modules.rules.before_ci import leave_to_ci
+from lockwarden.core.review.modules.rules.review import ModuleReview
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 

@@ -10,17 +10,14 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.approvals.model import Approval
-from lockwarden.core.approvals.record import append_approvals
 from lockwarden.core.audit.plan import plan_audit
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.source_selection.configured_sources import is_served
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
 from lockwarden.core.commands.mirrors.compare_mirror import MirrorComparer
-from lockwarden.core.evidence.source_answers import SourceKind
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.checks.denials import check_denied_release
 from lockwarden.core.review.mirrors.approval import build_record
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, compare_mirror_for_roots
@@ -29,6 +26,9 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.sources.local.layout import parse_archive_name
 from lockwarden.core.sources.local.writing import MirroredProvider
 from lockwarden.core.system.atomic_writing import describe_os_error
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.trust.approvals.model import Approval
+from lockwarden.core.trust.approvals.record import append_approvals
 from lockwarden.core.values import Platform, Severity
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.context_finder import ContextFinder

@@ -21,14 +21,14 @@ from lockwarden.core.audit.runner import build_store_settings
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.source_selection.configured_sources import ORIGINS
-from lockwarden.core.cache.retained_packages import RetainingStore
+from lockwarden.core.authentication.evidence.events import EventCallback, ignore_event
 from lockwarden.core.commands.mirrors.mirror_filler import MirrorFiller
-from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.reports.filled_mirror import FilledMirror
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.mirrors.platforms import MirrorPlatforms
 from lockwarden.core.review.mirrors.roots import select_configuration_problems
 from lockwarden.core.review.review import Review
+from lockwarden.core.sources.cache.retained_packages import RetainingStore
 from lockwarden.core.sources.local.writing import lock_mirror
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.platforms import current_platform

@@ -4,9 +4,8 @@ from msgspec import Struct
 
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.authentication.evidence.events import EventCallback
 from lockwarden.core.commands.packages.release_packages import ReleaseInRoot, open_package_reader
-from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.contents.build_comparison import BuildComparison, compare_builds
 from lockwarden.core.review.contents.verified_packages import (
     UnavailablePackage,
@@ -14,6 +13,7 @@ from lockwarden.core.review.contents.verified_packages import (
     list_verified_packages,
 )
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Platform
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from lockwarden.core.commands.packages.release_packages import ReleaseInRoot
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
 from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.clients import TERRAFORM_REGISTRY
 from lockwarden.core.values.errors import InputError, InvalidVersionError

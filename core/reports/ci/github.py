@@ -11,8 +11,8 @@ from lockwarden.core.reports.ci.selection import put_repetitions_last
 from lockwarden.core.reports.model.limits import truncate_lines, truncate_text
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.printable import escape_log_line
+from lockwarden.core.values.text.amounts import format_count, summarize_names
+from lockwarden.core.values.text.printable import escape_log_line
 
 MAX_ANNOTATIONS: Final = 10
 """The runner keeps this many errors of a step, and this many warnings. It drops the others without notice."""

@@ -6,11 +6,11 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import APPROVALS_FILE
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.model.applied_rules import Rules
+from lockwarden.core.trust.approvals.model import APPROVALS_FILE
 from lockwarden.core.values import ProblemCode
+from lockwarden.core.values.problem import Problem
 
 _POLICY_CODES: Final = frozenset(
     {ProblemCode.KEY_BLOCK_UNREADABLE, ProblemCode.PATTERN_MATCHES_NOTHING, ProblemCode.POLICY_HIDDEN}

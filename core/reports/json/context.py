@@ -4,7 +4,7 @@ from typing import Annotated, Self
 
 from msgspec import Meta, Struct
 
-from lockwarden.core.approvals.model import Approval, ApprovalSignature, DocumentVerdict
+from lockwarden.core.authentication.keys.schemes import EvidenceState, SignatureScheme
 from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.reports.model.json_values import Time, encode_hashes, encode_time
 from lockwarden.core.reports.model.module_findings import LocatedModuleFinding
@@ -14,8 +14,8 @@ from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.review import Review
+from lockwarden.core.trust.approvals.model import Approval, ApprovalSignature, DocumentVerdict
 from lockwarden.core.values import Severity
-from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 
 
 class LoudestJson(Struct, frozen=True, kw_only=True):

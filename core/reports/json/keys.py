@@ -6,6 +6,7 @@ from typing import Literal, Self
 from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import asdict
 
+from lockwarden.core.authentication.keys.signing_keys import KeyState, SignatureState
 from lockwarden.core.reports.json.context import StandardsJson
 from lockwarden.core.reports.json.signatures import FoundSignatureJson
 from lockwarden.core.reports.model.json_text import format_json
@@ -22,7 +23,6 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.signers.key_use import KeyUse, SignedByKey, UnknownIssuer
 from lockwarden.core.review.signers.other_signatures import collect_run_signings
 from lockwarden.core.review.signers.trusted_keys import KeyTrust, find_official_publisher, get_run_key_trust
-from lockwarden.core.values.signing_keys import KeyState, SignatureState
 
 
 class KeyJson(Struct, frozen=True, kw_only=True):

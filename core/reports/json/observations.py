@@ -4,7 +4,7 @@ from typing import Annotated, Literal, Self, assert_never
 
 from msgspec import UNSET, Meta, Struct, UnsetType
 
-from lockwarden.core.evidence.observations import (
+from lockwarden.core.authentication.evidence.observations import (
     Basis,
     ComputedLocally,
     ListedByMirror,
@@ -16,6 +16,7 @@ from lockwarden.core.evidence.observations import (
     ReportedByTrustedMirror,
     SignedBy,
 )
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 from lockwarden.core.reports.json.signatures import SignedOtherwiseJson
 from lockwarden.core.reports.model.json_values import (
     DocumentJson,
@@ -26,7 +27,6 @@ from lockwarden.core.reports.model.json_values import (
     encode_platform,
     encode_time,
 )
-from lockwarden.core.values.signing_keys import SignatureState
 
 OsArch = Annotated[str, Meta(description="A platform, such as linux_amd64.")]
 Vouches = Annotated[bool, Meta(description="Whether this evidence alone confirms the hash.")]

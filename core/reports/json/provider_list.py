@@ -4,13 +4,13 @@ from typing import Literal, Self
 
 from msgspec import Struct
 
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import HexDigits, ProblemJson, SourceJson, ToolJson
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.listing.model import Column, ListedRelease, ProviderList, ProviderUse, ReleaseSigner
 from lockwarden.core.review.signers.trusted_keys import KeyKind
 from lockwarden.core.values import Version
-from lockwarden.core.values.signing_keys import SignatureState
 
 
 class SignerJson(Struct, frozen=True, kw_only=True):

@@ -5,14 +5,14 @@ from typing import Self
 from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.policy.comparison.changes import RuleChange
 from lockwarden.core.reports.model.json_values import ProblemJson
 from lockwarden.core.reports.model.limits import SizeBudget
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.rule_problems import describe_edit, describe_outcomes
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.rule_comparison import Effect, RootOutcome
+from lockwarden.core.trust.policy.comparison.changes import RuleChange
+from lockwarden.core.values.problem import Problem
 
 
 class RuleChangeJson(Struct, frozen=True, kw_only=True):

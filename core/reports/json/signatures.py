@@ -4,11 +4,11 @@ from typing import Annotated, Any, Self
 
 from msgspec import Meta, Struct
 
-from lockwarden.core.evidence.observations import ObservationKind, OtherSignature
-from lockwarden.core.evidence.seen_signatures import SeenSignature
+from lockwarden.core.authentication.evidence.observations import ObservationKind, OtherSignature
+from lockwarden.core.authentication.evidence.seen_signatures import SeenSignature
+from lockwarden.core.authentication.keys.schemes import EvidenceState, LogState, SignatureScheme, SignedKind, Signer
 from lockwarden.core.reports.model.json_values import SourceId, Time, encode_hashes, encode_platform, encode_time
 from lockwarden.core.review.signers.other_signatures import OtherSigning
-from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme, SignedKind, Signer
 
 
 class SignerJson(Struct, frozen=True, kw_only=True):

@@ -4,8 +4,8 @@ from typing import Self
 
 from msgspec import UNSET, Struct, UnsetType
 
-from lockwarden.core.evidence.observations import Basis
-from lockwarden.core.evidence.source_answers import (
+from lockwarden.core.authentication.evidence.observations import Basis
+from lockwarden.core.authentication.evidence.source_answers import (
     DocumentSignature,
     HashList,
     OciChain,
@@ -13,6 +13,7 @@ from lockwarden.core.evidence.source_answers import (
     PackageFacts,
     SourceResult,
 )
+from lockwarden.core.authentication.keys.signing_keys import Conclusion, ConclusionKind, KeyEvaluation, SignatureState
 from lockwarden.core.reports.model.json_values import (
     DocumentJson,
     HexDigits,
@@ -23,7 +24,6 @@ from lockwarden.core.reports.model.json_values import (
     encode_time,
 )
 from lockwarden.core.review.signers.oci_chains import list_chain_layers
-from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind, KeyEvaluation, SignatureState
 
 
 class PackageJson(Struct, frozen=True, kw_only=True):

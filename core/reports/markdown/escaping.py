@@ -12,7 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.reports.model.limits import truncate_text
-from lockwarden.core.values.printable import escape_ci_commands, escape_controls
+from lockwarden.core.values.text.printable import escape_ci_commands, escape_controls
 
 _TOKEN: Final = re.compile(r"(?P<before>\(*)`(?P<quoted>[^`]+)`(?P<after>(?:'s)?[).,;:?]*)(?!\S)|\S+")
 _PARTS: Final = re.compile(r"(?P<before>[(“]*)(?P<core>.*?)(?P<after>[)”.,;:?]*)", re.DOTALL)

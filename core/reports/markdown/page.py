@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import Final
 
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 
 _RESERVE: Final = 400
 """Bytes reserved for each truncation notice."""

@@ -16,7 +16,7 @@ from lockwarden.core.reports.model.report import (
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.values import Severity
-from lockwarden.core.values.web_links import web_link
+from lockwarden.core.values.urls.web_links import web_link
 
 LIMIT: Final = 60_000
 """Bytes. GitHub accepts 65,536 characters per comment, and a bot may add its own text."""

@@ -8,7 +8,6 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.concerns import Attention, CommitRisk, Concern, convert_problem, sort_concerns
 from lockwarden.core.reports.model.entry_summaries import EntrySummary, summarize_entry
 from lockwarden.core.review.evaluation.entry import review_provider
@@ -16,6 +15,7 @@ from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 
 def find_head_context(context: ReviewContext) -> ReviewContext | None:

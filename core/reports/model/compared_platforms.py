@@ -10,11 +10,11 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import Platform
-from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.hashes import H1
+from lockwarden.core.values.text.amounts import summarize_names
 
 _MAX_NAMED_MIRRORS: Final = 2
 

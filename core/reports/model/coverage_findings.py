@@ -4,12 +4,12 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.coverage.cells import compute_coverage
-from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
-from lockwarden.core.coverage.outcomes import Coverage, Installability
-from lockwarden.core.evidence.source_answers import format_source
+from lockwarden.core.authentication.evidence.source_answers import format_source
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.reason_lines import format_hint_line
+from lockwarden.core.review.coverage.cells import compute_coverage
+from lockwarden.core.review.coverage.chain import ChainVerdict, evaluate_install_chain
+from lockwarden.core.review.coverage.outcomes import Coverage, Installability
 from lockwarden.core.review.hints.planner import plan_cells
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review

@@ -25,8 +25,8 @@ from lockwarden.core.review.replacements.replaced_packages import may_be_wholly_
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hash, ProblemCode, Severity, Version
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.text.amounts import format_count
 
 
 class HashCounts(Struct, frozen=True, kw_only=True):

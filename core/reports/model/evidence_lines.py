@@ -4,7 +4,7 @@ from typing import Self
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.recorded import RecordedEvidence
+from lockwarden.core.authentication.evidence.recorded import RecordedEvidence
 from lockwarden.core.reports.model.json_values import Time, encode_time
 
 _DIGITS = 12

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from enum import StrEnum
 
-from lockwarden.core.evidence.observations import ReportedByRegistry
+from lockwarden.core.authentication.evidence.observations import ReportedByRegistry
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import NOT_A_PACKAGE, HashRow
 from lockwarden.core.review.verdicts.pending_checks import rejects_key

@@ -2,7 +2,7 @@
 
 from enum import Enum
 
-from lockwarden.core.evidence.observations import ComputedLocally
+from lockwarden.core.authentication.evidence.observations import ComputedLocally
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow, Moved

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.findings import LocatedFinding, collect_file_findings, collect_run_findings
 from lockwarden.core.reports.model.pending import shared_problems
 from lockwarden.core.reports.model.result import FileResult, RunResult
@@ -15,7 +14,8 @@ from lockwarden.core.review.outages.incomplete_sources import collect_causes
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 
 if TYPE_CHECKING:
     from lockwarden.core.reports.model.module_findings import LocatedModuleFinding

@@ -9,9 +9,10 @@ from typing import Annotated, Literal, Self, overload
 
 from msgspec import UNSET, Meta, Struct, UnsetType
 
-from lockwarden.core.evidence.observations import Document
-from lockwarden.core.evidence.source_answers import Problem, SourceKind, SourceRef, Suppression
+from lockwarden.core.authentication.evidence.observations import Document
+from lockwarden.core.authentication.evidence.source_answers import SourceKind, SourceRef
 from lockwarden.core.values import Hash, Platform, Severity
+from lockwarden.core.values.problem import Problem, Suppression
 
 HexDigits = Annotated[str, Meta(pattern="^[0-9A-F]*$")]
 """A fingerprint or key ID. May be empty."""

@@ -7,8 +7,8 @@ from typing import Final
 from msgspec import to_builtins
 
 from lockwarden.core.reports.model.json_text import format_json
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import encode_hint
+from lockwarden.core.values.text.amounts import format_count
 
 _MAX_SOURCE_LENGTH: Final = 200
 MAX_RULE_ROOTS: Final = 20

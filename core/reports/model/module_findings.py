@@ -6,17 +6,17 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
-from lockwarden.core.modules.rules.findings import ModuleFinding, compute_module_exit_code
-from lockwarden.core.modules.rules.findings import collect_module_findings as collect_call_findings
-from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.reports.model.reason_lines import format_hint_line
 from lockwarden.core.review.model.status import ReviewStatus, get_status_for_exit_code
+from lockwarden.core.review.modules.model.listing import ListedCall, ModuleListing
+from lockwarden.core.review.modules.rules.findings import ModuleFinding, compute_module_exit_code
+from lockwarden.core.review.modules.rules.findings import collect_module_findings as collect_call_findings
+from lockwarden.core.review.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.source_redaction import redact_committed_source
+from lockwarden.core.values.urls.source_redaction import redact_committed_source
 
 _PRIORITY_CODES: Final = (ProblemCode.MODULE_RELOCKED, ProblemCode.MODULE_LOCK_FALSE, ProblemCode.MODULE_MOVED)
 _SEVERITIES: Final = {severity: index for index, severity in enumerate(Severity)}

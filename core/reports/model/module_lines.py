@@ -4,16 +4,16 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.modules.model.comparison import CopyState
-from lockwarden.core.modules.model.installed import InstalledState
-from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
-from lockwarden.core.modules.model.pinning import Pinning
-from lockwarden.core.modules.model.resolution import Resolved
-from lockwarden.core.modules.rules.findings import collect_module_findings
 from lockwarden.core.reports.model.limits import truncate_text
+from lockwarden.core.review.modules.model.comparison import CopyState
+from lockwarden.core.review.modules.model.installed import InstalledState
+from lockwarden.core.review.modules.model.listing import ListedCall, ModuleListing
+from lockwarden.core.review.modules.model.pinning import Pinning
+from lockwarden.core.review.modules.model.resolution import Resolved
+from lockwarden.core.review.modules.rules.findings import collect_module_findings
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.source_redaction import redact_committed_source
+from lockwarden.core.values.text.amounts import format_count
+from lockwarden.core.values.urls.source_redaction import redact_committed_source
 
 _MAX_LENGTH: Final = 200
 GLYPHS: Final = {

@@ -10,10 +10,10 @@ from lockwarden.core.review.listing.bumps import Bump
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow, Moved
 from lockwarden.core.values import Action, Platform, ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.hints import get_offer, suggests
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.text.amounts import format_count
 
 _MAX_NAMED_PLATFORMS: Final = 2
 _COVERAGE_PHRASES: Final = {

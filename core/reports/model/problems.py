@@ -38,8 +38,8 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import get_offer
+from lockwarden.core.values.text.amounts import format_count
 
 _ONCE_PER_RUN_CODES: Final = frozenset({ProblemCode.REQUIREMENTS_INCOMPLETE, ProblemCode.LOCK_FILE_MISSING})
 """These describe how a repository is set up, so they are one problem however many roots have them."""

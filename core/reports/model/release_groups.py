@@ -9,14 +9,14 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, EntrySummary
 from lockwarden.core.review.listing.bumps import SignerChange
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 
 
 class Edit(Enum):

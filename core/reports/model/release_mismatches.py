@@ -3,12 +3,12 @@
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.evidence.observations import ReportedByRegistry
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.observations import ReportedByRegistry
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.values import ProblemCode
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.text.amounts import format_count
 
 _STALE_CHECKSUMS: Final = (
     "the registry's checksums for {} are stale or were altered, because they differ from SHA256SUMS"

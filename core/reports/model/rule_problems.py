@@ -7,15 +7,15 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.policy.comparison.changes import RuleChange
 from lockwarden.core.reports.model.limits import MAX_RULE_ROOTS
 from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions, complete_commands
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.rule_comparison import Effect, MissedBan, RootOutcome, RuleComparison, RuleEdit
+from lockwarden.core.trust.policy.comparison.changes import RuleChange
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
-from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.hints import join_hints
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import summarize_names
 
 _SEE_DETAILS: Final = Hint("for the details, check the whole repository with `--no-base`", Action.USE_NEW_RULES)
 

@@ -2,7 +2,6 @@
 
 from collections import defaultdict
 
-from lockwarden.core.approvals.model import Approval, normalize_approval
 from lockwarden.core.reports.model.concerns import Concern
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.review.exit_codes import ExitCode
@@ -10,6 +9,7 @@ from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.package_approvals import find_approved_packages, list_downloaded_packages
+from lockwarden.core.trust.approvals.model import Approval, normalize_approval
 from lockwarden.core.values import Platform, ProblemCode
 from lockwarden.core.values.platforms import current_platform
 

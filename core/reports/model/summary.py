@@ -9,7 +9,6 @@ from typing import Final, NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.commit_concerns import iter_root_rejections
 from lockwarden.core.reports.model.concerns import (
     ATTENTION_BY_EXIT_CODE,
@@ -39,7 +38,8 @@ from lockwarden.core.reports.model.release_groups import (
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 
 OLD_PROBLEM: Final = "already at the base"
 _MAX_NAMED_ROOTS: Final = 2

@@ -6,17 +6,17 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.reports.model.platform_changes import find_gained_platforms
 from lockwarden.core.reports.model.platform_concerns import list_platforms
 from lockwarden.core.reports.model.release_groups import ReleaseGroup, RootEntry, summarize_roots
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.listing.bumps import SignerChange, find_bumps
 from lockwarden.core.review.listing.release_notes import find_release_notes
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values import Platform, ProviderAddress, Version
-from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.candidate_versions import list_candidates
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 
 MAJOR: Final = "major"
 _MAX_NAMED_ROOTS: Final = 2

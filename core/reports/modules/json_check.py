@@ -4,12 +4,12 @@ from typing import Self
 
 from msgspec import Struct
 
-from lockwarden.core.modules.rules.before_ci import ModuleWarning
-from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.reports.model.limits import SizeBudget
 from lockwarden.core.reports.modules.json_listing import LockChangeJson, ModuleProblemJson, RootModuleJson
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.status import ReviewStatus, get_status_for_exit_code
+from lockwarden.core.review.modules.rules.before_ci import ModuleWarning
+from lockwarden.core.review.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.values import ProblemCode
 
 

@@ -6,22 +6,22 @@ from typing import Final, Literal, Self
 import msgspec
 from msgspec import UNSET, Struct, UnsetType
 
-from lockwarden.core.modules.model.comparison import CopyComparison, CopyState
-from lockwarden.core.modules.model.installed import InstalledState
-from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind
-from lockwarden.core.modules.model.module_lock import LockedModule
-from lockwarden.core.modules.model.pinning import Pinning
-from lockwarden.core.modules.model.resolution import Resolved
-from lockwarden.core.modules.rules.findings import ModuleFinding, collect_module_findings
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import Time, encode_time
 from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, SizeBudget, fit_json, truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.reports.modules.json_package_diff import PackageDiffJson
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.modules.model.comparison import CopyComparison, CopyState
+from lockwarden.core.review.modules.model.installed import InstalledState
+from lockwarden.core.review.modules.model.listing import DiffedCall, ListedCall, ModuleListing, ReadingProblem
+from lockwarden.core.review.modules.model.lock_changes import LockChange, LockChangeKind
+from lockwarden.core.review.modules.model.module_lock import LockedModule
+from lockwarden.core.review.modules.model.pinning import Pinning
+from lockwarden.core.review.modules.model.resolution import Resolved
+from lockwarden.core.review.modules.rules.findings import ModuleFinding, collect_module_findings
 from lockwarden.core.values import Client, ProblemCode, Severity
-from lockwarden.core.values.source_redaction import redact_committed_source
+from lockwarden.core.values.urls.source_redaction import redact_committed_source
 
 _MAX_TEXT_LENGTH: Final = 200
 

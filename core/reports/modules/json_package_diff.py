@@ -4,12 +4,12 @@ from typing import Final, Self
 
 from msgspec import Struct
 
-from lockwarden.core.modules.model.listing import DiffedCall
-from lockwarden.core.modules.model.resolution import Unresolved
 from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.review.contents.package_diff import FileChange, FileDiff, PackageDiff, PackageFile
-from lockwarden.core.values.source_redaction import redact_committed_source
+from lockwarden.core.review.modules.model.listing import DiffedCall
+from lockwarden.core.review.modules.model.resolution import Unresolved
+from lockwarden.core.values.urls.source_redaction import redact_committed_source
 
 _MAX_PATH_LENGTH: Final = 1_000
 

@@ -13,7 +13,7 @@ from lockwarden.core.reports.model.summary import summarize_release
 from lockwarden.core.reports.text.signers import Entries, describe_signer_change
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.values import Hash, ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 
 _SUMMARIZED_CHANGES: Final = frozenset(
     {ChangeKind.UPGRADE, ChangeKind.HASHES_ADDED, ChangeKind.HASHES_REMOVED, ChangeKind.PLATFORMS_ADDED}

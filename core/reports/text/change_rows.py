@@ -26,7 +26,7 @@ from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.listing.bumps import SignerChange
 from lockwarden.core.values import Platform
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 
 _MAX_NAMED_ROOTS: Final = 3
 _MAX_PROBLEM_ROOTS: Final = 2

@@ -7,7 +7,7 @@ from typing import Final
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.review.checks.drift import BothRegistries, Drift, DriftKind
 from lockwarden.core.values import Hash
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 
 _MAX_PATHS: Final = 3
 """Paths listed per variant. The JSON report lists all."""

@@ -4,9 +4,7 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import format_source
-from lockwarden.core.policy.in_house import list_requirements
-from lockwarden.core.policy.require_settings import describe_settings
+from lockwarden.core.authentication.evidence.source_answers import format_source
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_summaries import summarize_entry
 from lockwarden.core.reports.model.findings import collect_provider_findings, convert_to_finding, format_problem_message
@@ -20,8 +18,10 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 from lockwarden.core.review.signers.trusted_keys import get_key_standing
+from lockwarden.core.trust.policy.in_house import list_requirements
+from lockwarden.core.trust.policy.require_settings import describe_settings
 from lockwarden.core.values import ProviderAddress, Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.text.amounts import format_count
 
 _EXIT_CODES: Final = {
     Attention.FAILED: ExitCode.FINDINGS,

@@ -8,7 +8,7 @@ from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.values import Severity
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 
 _MAX_PROBLEMS: Final = 3
 _MAX_LOCATIONS: Final = 3

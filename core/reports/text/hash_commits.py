@@ -10,7 +10,7 @@ from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.reports.model.report import ReportDiagnostic
 from lockwarden.core.review.model.hash_commits import HashCommit
 from lockwarden.core.values import Hash
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 
 _MAX_COMMITS: Final = 5
 _MAX_LOCATIONS: Final = 3

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import Final
 
-from lockwarden.core.evidence.dispositions import HashDisposition
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult, format_source
+from lockwarden.core.authentication.evidence.dispositions import HashDisposition
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult, format_source
 from lockwarden.core.reports.model.hash_facts import collect_listed_schemes, get_listed, get_verified
 from lockwarden.core.reports.model.report import Item
 from lockwarden.core.reports.text.keys import collect_locked_hashes, summarize_key, summarize_other_signature
@@ -17,7 +17,7 @@ from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, format_token_hosts
 from lockwarden.core.review.signers.other_signatures import collect_other_signings
 from lockwarden.core.values import ProviderAddress
-from lockwarden.core.values.mentions import mentions
+from lockwarden.core.values.text.mentions import mentions
 
 _HEADINGS: Final = ("Verdict", "Platform", "Hash", "Signed by", "Listed", "Verified", "Decision", "Line")
 _NONE: Final = "-"

@@ -7,10 +7,10 @@ from typing import Final
 from lockwarden.core.reports.model.edits import ConstraintEdit, Edits, Hold
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
 from lockwarden.core.review.model.constraint_conflicts import describe_constraints
-from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hints import add_roots, quote_command
 from lockwarden.core.values.levels import Level
-from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.values.text.amounts import format_count, summarize_names
+from lockwarden.core.values.text.shell_words import quote_word
 
 _MAX_NAMES: Final = 3
 

@@ -5,13 +5,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.comparison.policies import compare_policies
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.report import Report, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.model.rule_comparison import Effect, RootOutcome, compare_approvals
 from lockwarden.core.review.model.side_rules import RULES_DISAGREE, SideRules
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.policy.comparison.policies import compare_policies
 from lockwarden.core.values import ProblemCode, Severity
 
 _MAX_RULE_LENGTH: Final = 100

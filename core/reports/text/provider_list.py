@@ -4,7 +4,6 @@ from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
 from lockwarden.core.reports.text.styling import Line, Style, StyledText, Table
@@ -19,7 +18,8 @@ from lockwarden.core.review.listing.model import (
 )
 from lockwarden.core.review.listing.search import Search
 from lockwarden.core.review.signers.trusted_keys import KeyKind
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count, summarize_names
 
 _HEADINGS: Final = ("Provider", "Locked", "Roots", "Allowed", "Latest", "Signed by", "")
 _NOTE_TITLES: Final = {Column.ALLOWED: "allowed version", Column.LATEST: "versions", Column.SIGNERS: "signature"}

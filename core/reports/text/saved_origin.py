@@ -5,10 +5,10 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.open_requests import find_temporary_failure
-from lockwarden.core.policy.model import POLICY_FILE_NAME
+from lockwarden.core.authentication.evidence.open_requests import find_temporary_failure
 from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.reports.model.report import Report, ReportDiagnostic
+from lockwarden.core.trust.policy.model import POLICY_FILE_NAME
 from lockwarden.core.values import Action, ProblemCode
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hints import suggests

@@ -7,9 +7,9 @@ from typing import Final, Self
 from msgspec import Struct
 
 from lockwarden.core.values import Severity
-from lockwarden.core.values.late_patterns import LazyPattern
-from lockwarden.core.values.printable import escape_ci_commands, escape_controls, escape_log_line
-from lockwarden.core.values.terminals import GlyphSet, convert_to_ascii
+from lockwarden.core.values.text.late_patterns import LazyPattern
+from lockwarden.core.values.text.printable import escape_ci_commands, escape_controls, escape_log_line
+from lockwarden.core.values.text.terminals import GlyphSet, convert_to_ascii
 
 _MIN_WIDTH: Final = 40
 """Narrower terminals get no wrapping, which would leave more indentation than text."""

@@ -4,14 +4,14 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.move_rules import keeps_packages
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.terraform.lockfile.read import client_named_in
 from lockwarden.core.values import Action, Client, Hint, ProblemCode, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
+from lockwarden.core.values.problem import Problem
 
 
 def check_client_change(

@@ -7,11 +7,11 @@ from typing import Final
 from msgspec import Struct, field
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.changes.model import BaseSide, SideRole, filter_comparable_sides
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.changes.precedents import Precedents, Release, identify_release
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Hash, ProviderAddress
 
 VersionIndex = Mapping[ProviderAddress, tuple[VersionHashes, ...]]

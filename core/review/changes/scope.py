@@ -16,10 +16,10 @@ from typing import Protocol
 
 from msgspec import Struct
 
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.comparison import Comparison
 from lockwarden.core.review.changes.model import SideRole
 from lockwarden.core.review.exit_codes import WORST_FIRST, ExitCode
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 
 
 class Treatment(Enum):

@@ -8,8 +8,8 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.hashes import H1
 

@@ -3,12 +3,12 @@
 from collections.abc import Iterator
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.registry_moves import check_implicit_migration
 from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.hints import quote_command
+from lockwarden.core.values.problem import Problem
 
 _HOMOGLYPH_HINT: Final = (
     "check the spelling of the provider address. Letters from other alphabets can look like ASCII letters"

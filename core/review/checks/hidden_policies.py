@@ -3,12 +3,12 @@
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.policy.comparison.lost_blocks import LostBlocks, find_lost_blocks
-from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.checks.denials import suggest_copying
 from lockwarden.core.review.model.ignores import Ignores
+from lockwarden.core.trust.policy.comparison.lost_blocks import LostBlocks, find_lost_blocks
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.problem import Problem
 
 
 def check_hidden_policies(policy: Policy, locked: Sequence[ProviderAddress], ignores: Ignores) -> Iterator[Problem]:

@@ -5,12 +5,13 @@ from pathlib import PurePath
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import InstalledCopy, Problem
+from lockwarden.core.authentication.evidence.source_answers import InstalledCopy
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.values import Action, ProblemCode, Severity
 from lockwarden.core.values.hints import suggest_fix, suggests
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.remedies import RemoveHash
 
 

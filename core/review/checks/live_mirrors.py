@@ -2,11 +2,12 @@
 
 from collections.abc import Collection, Iterable, Iterator
 
-from lockwarden.core.coverage.reasons import suggest_filling
-from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.review.coverage.reasons import suggest_filling
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import Action, Hint, Platform, ProblemCode, Severity
 from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.remedies import ADD_TO_MIRROR_HINT
 
 

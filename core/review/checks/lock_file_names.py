@@ -2,10 +2,10 @@
 
 from collections.abc import Iterator
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.lockfile.names import is_lock_file_name
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.names import is_lock_file_name
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 
 def check_lock_file_name(name: str) -> Iterator[Problem]:

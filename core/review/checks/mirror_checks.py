@@ -2,14 +2,15 @@
 
 from collections.abc import Iterator, Sequence
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
 from lockwarden.core.review.checks.requirements import is_signed_with
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT, suggest_origin_check
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.policy.model import Policy, PolicyRequirement, Rule
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.signature_schemes import SignatureScheme
+from lockwarden.core.values.problem import Problem
 
 _TRUST_MIRROR_HINT = "if you trust the mirror, add a `mirror` block with `trusted = true` to the policy"
 

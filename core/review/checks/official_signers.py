@@ -2,12 +2,13 @@
 
 from collections.abc import Iterator
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Audit, Problem
-from lockwarden.core.policy.model import Policy
-from lockwarden.core.policy.pins import signers_by_document
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.official import find_official_key
+from lockwarden.core.trust.policy.model import Policy
+from lockwarden.core.trust.policy.pins import signers_by_document
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.official_keys import find_official_key
+from lockwarden.core.values.causes import Cause
+from lockwarden.core.values.problem import Problem
 
 
 def find_unofficial_signers(audit: Audit) -> frozenset[str]:

@@ -5,8 +5,8 @@ from collections.abc import Iterable
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.selection import predict_recorded_hashes
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.authentication.evidence.selection import predict_recorded_hashes
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.values import ClientSettings, Hash, Platform
 
 

@@ -16,13 +16,14 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.observations import SignedBy
-from lockwarden.core.evidence.source_answers import Audit, Problem
-from lockwarden.core.policy.model import Policy, PolicyRequirement
+from lockwarden.core.authentication.evidence.observations import SignedBy
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
 from lockwarden.core.review.verdicts.recorded_evidence import get_bundle_hint
+from lockwarden.core.trust.policy.model import Policy, PolicyRequirement
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 
 _DAY: Final = timedelta(days=1)
 

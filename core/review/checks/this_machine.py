@@ -7,14 +7,15 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit, Problem
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.changes.model import BaseSide, SideRole
 from lockwarden.core.review.checks.install_rules import check_required_platforms, find_platforms_served_elsewhere
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import ClientSettings, Platform, ProblemCode, Severity
 from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.values.problem import Problem
 
 
 def check_this_machine(

@@ -5,13 +5,13 @@ Such a hash is `unchecked` with a mirror that is not trusted. It never passes wi
 
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import suggest_origin
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone, make_open_reason
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hashes import ZH
 

@@ -7,13 +7,13 @@ from collections.abc import Callable, Iterable, Sequence
 from enum import Enum, auto
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.tfconfig.inputs.downloads import UnreadCause
-from lockwarden.core.tfconfig.inputs.unknown_paths import UnknownPath
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall
-from lockwarden.core.tfconfig.unknowns.unread_parts import UnreadPart
+from lockwarden.core.terraform.configuration.inputs.downloads import UnreadCause
+from lockwarden.core.terraform.configuration.inputs.unknown_paths import UnknownPath
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements, UnreadCall
+from lockwarden.core.terraform.configuration.unknowns.unread_parts import UnreadPart
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.hints import quote_command
+from lockwarden.core.values.problem import Problem
 
 FETCH_HINT: Final = Hint(
     "run `check` with `--fetch-known-modules` to read modules from the hosts that the base already uses. "

@@ -13,7 +13,7 @@ from msgspec import Struct
 
 from lockwarden.core.review.contents.build_comparison import BuildComparison, compare_builds
 from lockwarden.core.values.go_builds import DeclaredBuild
-from lockwarden.core.values.labels import LabelledEnum
+from lockwarden.core.values.text.labels import LabelledEnum
 
 MAX_TEXT_BYTES: Final = 256 * 1024
 """Larger files are compared by digest only."""

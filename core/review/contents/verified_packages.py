@@ -10,8 +10,14 @@ from typing import Final, Self
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import ComputedLocally
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult, format_source
+from lockwarden.core.authentication.evidence.observations import ComputedLocally
+from lockwarden.core.authentication.evidence.source_answers import (
+    Outcome,
+    PackageFacts,
+    SourceRef,
+    SourceResult,
+    format_source,
+)
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict

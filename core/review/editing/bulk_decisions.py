@@ -9,7 +9,6 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.gate.additions import find_possible_replacements, report_withheld_hashes
 from lockwarden.core.review.gate.decision import decide_write, propose_additions
@@ -20,7 +19,8 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash, ProviderAddress
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 
 Choice = tuple[HashKey, Decision]
 

@@ -3,9 +3,9 @@
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from lockwarden.core.coverage.matrix import CoverageMatrix
-from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
-from lockwarden.core.evidence.source_answers import format_source
+from lockwarden.core.authentication.evidence.source_answers import format_source
+from lockwarden.core.review.coverage.matrix import CoverageMatrix
+from lockwarden.core.review.coverage.outcomes import Coverage, CoverageOutcome, Installability
 from lockwarden.core.values import Platform
 from lockwarden.core.values.platforms import by_popularity
 

@@ -3,11 +3,11 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from lockwarden.core.authentication.keys.signing_keys import KeySeen
 from lockwarden.core.review.editing.policy_effects import AffectedEntry
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses, list_signer_fingerprints
 from lockwarden.core.values import ProviderAddress
-from lockwarden.core.values.signing_keys import KeySeen
 
 
 class KeyInUse(NamedTuple):

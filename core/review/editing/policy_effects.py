@@ -5,10 +5,10 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.provider_patterns import ProviderPattern
 

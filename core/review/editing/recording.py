@@ -3,11 +3,9 @@
 from collections.abc import Sequence
 from datetime import date, datetime
 
-from lockwarden.core.approvals.model import Approval
-from lockwarden.core.approvals.verdicts import ApprovalVerdict
-from lockwarden.core.evidence.dispositions import HashDisposition
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.policy.in_house import list_requirements
+from lockwarden.core.authentication.evidence.dispositions import HashDisposition
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.schemes import DOCUMENT_SCHEMES
 from lockwarden.core.review.checks.requirements import (
     find_hashes_without_signature,
     find_unsigned_hashes,
@@ -20,8 +18,10 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.approvals.model import Approval
+from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
+from lockwarden.core.trust.policy.in_house import list_requirements
 from lockwarden.core.values import Hash, Platform
-from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
 
 
 def filter_approvable_rows(review: Review, provider: ProviderReview, keys: Sequence[HashKey]) -> tuple[HashRow, ...]:

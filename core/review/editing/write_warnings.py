@@ -17,13 +17,12 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.coverage.matrix import CoverageMatrix, collect_release_platforms
-from lockwarden.core.evidence.observations import OtherSignature
-from lockwarden.core.evidence.source_answers import Audit, Problem
-from lockwarden.core.lockfile.model import LockedHash, LockedProvider
+from lockwarden.core.authentication.evidence.observations import OtherSignature
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.changes.kinds import ChangeContext
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
 from lockwarden.core.review.changes.protection_rules import find_removed_protection
+from lockwarden.core.review.coverage.matrix import CoverageMatrix, collect_release_platforms
 from lockwarden.core.review.editing.install_regressions import describe_install_regressions
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.hints.planner import plan_cells
@@ -31,8 +30,10 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import NOT_A_PACKAGE, HashRow
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.terraform.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.values import Hash, ProblemCode, ProviderAddress, Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 
 _HEAD_FAILS: Final = "a check against HEAD would fail"
 _REDUNDANT_CODES: Final = frozenset({ProblemCode.ACCEPTS_ANY_PACKAGE, ProblemCode.CHANGE_PROTECTION_REMOVED})

@@ -5,7 +5,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.gate.replacement_messages import describe_replacement, suggest_inquiry
 from lockwarden.core.review.gate.responses import is_at_origin
 from lockwarden.core.review.model.context import ReviewContext
@@ -14,6 +13,7 @@ from lockwarden.core.review.replacements.bans import suggest_ban
 from lockwarden.core.review.replacements.model import Answer, Judgement
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.hints import join_sentences, suggest_fix
+from lockwarden.core.values.problem import Problem
 
 _IGNORE_FIXTURE: Final = (
     "If the other lock file is a test fixture, instead merge an `ignore` block for `replacement-added` and this "

@@ -2,8 +2,8 @@
 
 from collections.abc import Hashable, Iterable
 
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.gate.model import PermittedContent, Ruling
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.values.errors import LockFileEditError
 
 

@@ -4,12 +4,12 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.gate.model import Tampering
 from lockwarden.core.review.gate.responses import is_at_origin
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.model import NewPackages
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Hash
 
 

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.gate.hints import join_alternatives, suggest_approving_version, suggest_origin
 from lockwarden.core.review.gate.model import Refusal, RefusalKind
 from lockwarden.core.review.gate.responses import is_at_origin
@@ -12,9 +11,10 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.bans import are_h1s_from_mirror, suggest_ban
 from lockwarden.core.review.replacements.model import Answer, Judgement, LockRecord, ReleaseEvidence
 from lockwarden.core.values import Hash, ProblemCode, Severity
-from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.hints import join_sentences
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.remedies import REPLACEMENT_HINT
+from lockwarden.core.values.text.amounts import summarize_names
 
 _MAX_NAMED_FILES: Final = 3
 _ASK_ADMINISTRATOR: Final = "ask the mirror's administrator where the package came from"

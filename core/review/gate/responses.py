@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import Final
 
-from lockwarden.core.evidence.open_requests import OpenRequest, find_temporary_failure
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.authentication.evidence.open_requests import OpenRequest, find_temporary_failure
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.gate.hints import join_alternatives
 from lockwarden.core.review.gate.model import Refusal, RefusalKind
 from lockwarden.core.review.model.provider_review import ProviderReview

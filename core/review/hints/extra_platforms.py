@@ -4,17 +4,17 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import ComputedLocally
-from lockwarden.core.evidence.source_answers import SourceRef
-from lockwarden.core.policy.model import Policy
+from lockwarden.core.authentication.evidence.observations import ComputedLocally
+from lockwarden.core.authentication.evidence.source_answers import SourceRef
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values import Action, Hint, Platform
-from lockwarden.core.values.command_tokens import hide_source_token
 from lockwarden.core.values.hints import quote_command
-from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.values.text.shell_words import quote_word
+from lockwarden.core.values.urls.command_tokens import hide_source_token
 
 
 def advise_on_own_builds(rows: Iterable[HashRow], evidence: Evidence, policy: Policy) -> Iterator[HashRow]:

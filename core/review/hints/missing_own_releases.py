@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import Action, Hint, ProblemCode

@@ -3,9 +3,8 @@
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 
-from lockwarden.core.evidence.platform_names import suggest_platform
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.platform_names import suggest_platform
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.checks.this_machine import has_install_error_here, may_require_this_machine
 from lockwarden.core.review.model.constraint_conflicts import (
     LocatedConstraint,
@@ -20,12 +19,14 @@ from lockwarden.core.review.model.constraint_conflicts import (
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.candidate_versions import list_candidates, rank_release
 from lockwarden.core.values.constraint_edits import is_below
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hints import add_roots, join_sentences
 from lockwarden.core.values.levels import Level
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.remedies import ADD_TO_MIRROR_HINT, LockVersion, suggest_unhiding
 
 _MAX_NAMED: Final = 3

@@ -4,12 +4,13 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Problem, SourceRef
+from lockwarden.core.authentication.evidence.source_answers import SourceRef
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.signers.trusted_keys import KeyKind
 from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.signing_keys import SignatureState
+from lockwarden.core.values.causes import Cause
+from lockwarden.core.values.problem import Problem
 
 
 class Column(StrEnum):

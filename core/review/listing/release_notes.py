@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
-from lockwarden.core.values.late_patterns import LazyPattern
+from lockwarden.core.values.text.late_patterns import LazyPattern
 
 _GITHUB_DOWNLOAD: Final = LazyPattern(
     r"https://github\.com/(?P<repository>[A-Za-z0-9-]{1,39}/[A-Za-z0-9_][A-Za-z0-9_.-]{0,99})"

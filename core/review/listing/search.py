@@ -7,13 +7,13 @@ from typing import Final, Self
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.authentication.keys.fingerprints import read_fingerprint
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.listing.model import Column, ListedRelease, ListingNote
 from lockwarden.core.values import Client, ProviderAddress, Version
-from lockwarden.core.values.amounts import summarize_names
-from lockwarden.core.values.argument_lists import split_lists, split_release
 from lockwarden.core.values.errors import InputError, InvalidAddressError, InvalidVersionError
-from lockwarden.core.values.fingerprints import read_fingerprint
+from lockwarden.core.values.text.amounts import summarize_names
+from lockwarden.core.values.text.argument_lists import split_lists, split_release
 
 _SHORT_VERSION: Final = re.compile(r"\d+(\.\d+)?")
 _KEY_ID: Final = re.compile(r"(?:0X)?([0-9A-F]{16})")

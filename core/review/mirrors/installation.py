@@ -2,12 +2,12 @@
 
 from typing import Final
 
-from lockwarden.core.coverage.checks import AllowedHashes, HashCheck, PackageShape
-from lockwarden.core.evidence.source_answers import PackageFacts
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import PackageFacts
+from lockwarden.core.review.coverage.checks import AllowedHashes, HashCheck, PackageShape
 from lockwarden.core.review.mirrors.selection import list_release_errors
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import ProblemCode
 
 _ABSENT_HASH_ERRORS: Final = frozenset(

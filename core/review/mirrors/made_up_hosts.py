@@ -3,11 +3,11 @@
 A package can be approved without a comparison only if there is no registry to compare it with.
 """
 
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.outages.failed_requests import has_no_registry_host
 from lockwarden.core.review.own_builds.publisher_or_stranger import was_approved_as_in_house
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hashes import ZH

@@ -2,10 +2,10 @@
 
 from enum import Enum, auto
 
-from lockwarden.core.evidence.source_answers import PackageFacts
-from lockwarden.core.policy.applied_policy import AppliedPolicy
+from lockwarden.core.authentication.evidence.source_answers import PackageFacts
 from lockwarden.core.review.gate.model import Refusal, RefusalKind
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.trust.policy.applied_policy import AppliedPolicy
 
 
 class Rejection(Enum):

@@ -4,14 +4,14 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approval
-from lockwarden.core.evidence.source_answers import PackageFacts
+from lockwarden.core.authentication.evidence.source_answers import PackageFacts
 from lockwarden.core.review.gate.additions import find_possible_replacements
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.served import select_h1
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.approvals.model import Approval
 from lockwarden.core.values import Hash
 
 

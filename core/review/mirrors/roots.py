@@ -5,9 +5,9 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 _UNLOCKED_REQUIREMENTS: Final = frozenset({ProblemCode.PROVIDER_NOT_LOCKED, ProblemCode.VERSION_NOT_ALLOWED})
 

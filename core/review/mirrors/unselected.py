@@ -1,10 +1,11 @@
 """Verify a package that `fill-mirror` finds in its directory, but would not copy for any lock file."""
 
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Hash, ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 
 def verify_unselected_package(

@@ -5,8 +5,8 @@ from functools import lru_cache
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import MAX_CACHED_VERSIONS, NO_APPROVALS, Approvals, DocumentVerdict
-from lockwarden.core.policy.model import NO_POLICY, Policy
+from lockwarden.core.trust.approvals.model import MAX_CACHED_VERSIONS, NO_APPROVALS, Approvals, DocumentVerdict
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy
 
 
 class ContextFile(Struct, frozen=True, kw_only=True):

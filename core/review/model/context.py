@@ -14,12 +14,7 @@ from typing import Any
 from msgspec import Struct, field
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approval, Approvals
-from lockwarden.core.evidence.source_answers import Audit, Problem
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.applied_policy import NO_TIME, AppliedPolicy, apply_policy
-from lockwarden.core.policy.key_expiry import merge_policy_keys
-from lockwarden.core.policy.model import Policy
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.changes.comparison import EMPTY_VERSION_INDEX, NO_COMPARISON, Comparison, VersionIndex
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes, find_other_version_hashes, may_be_republished
@@ -31,8 +26,14 @@ from lockwarden.core.review.model.side_rules import SideRules
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.package_approvals import DownloadedPackage
 from lockwarden.core.review.verdicts.recorded_evidence import require_recorded_origin, restrict_untrusted_bundle
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.approvals.model import Approval, Approvals
+from lockwarden.core.trust.policy.applied_policy import NO_TIME, AppliedPolicy, apply_policy
+from lockwarden.core.trust.policy.key_expiry import merge_policy_keys
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.approval_remedies import LockApprovedVersions
+from lockwarden.core.values.problem import Problem
 
 _EPOCH_DATE = NO_TIME.date()
 

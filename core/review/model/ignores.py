@@ -12,9 +12,9 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem, Suppression
-from lockwarden.core.policy.model import IgnoreRule, Policy
+from lockwarden.core.trust.policy.model import IgnoreRule, Policy
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.problem import Problem, Suppression
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
 

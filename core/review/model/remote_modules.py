@@ -9,8 +9,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.tfconfig.requirements import ProviderRequirement
-from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.terraform.configuration.requirements import ProviderRequirement
+from lockwarden.core.values.text.amounts import summarize_names
 
 _MAX_CALLS: Final = 5
 

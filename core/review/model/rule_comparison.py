@@ -6,13 +6,13 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.approvals.model import Approval, Approvals, normalize_approval
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.policy.comparison.changes import RuleChange
-from lockwarden.core.policy.model import Rule
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.trust.approvals.model import Approval, Approvals, normalize_approval
+from lockwarden.core.trust.policy.comparison.changes import RuleChange
+from lockwarden.core.trust.policy.model import Rule
 from lockwarden.core.values import Hash
-from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import summarize_names
 
 _MAX_HASHES: Final = 4
 

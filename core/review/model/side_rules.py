@@ -6,13 +6,13 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.comparison import Comparison
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.scope import decide_scope
 from lockwarden.core.review.model.applied_rules import Rules
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 RULES_DISAGREE: Final = Problem(
     code=ProblemCode.MERGED_RULES_USED,

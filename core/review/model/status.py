@@ -3,7 +3,7 @@
 from typing import Final
 
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.values.labels import LabelledEnum
+from lockwarden.core.values.text.labels import LabelledEnum
 
 
 class ReviewStatus(LabelledEnum):

@@ -9,8 +9,7 @@ from collections.abc import Collection, Iterator
 from functools import partial
 from typing import Final, NamedTuple
 
-from lockwarden.core.evidence.causes import GONE_STATUSES, Cause
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.review.outages.server_health import (
     Release,
     has_unreadable_checksums,
@@ -18,9 +17,10 @@ from lockwarden.core.review.outages.server_health import (
     summarize_servers,
 )
 from lockwarden.core.values import ProblemCode, ProviderAddress
-from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.causes import GONE_STATUSES, Cause
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, is_placeholder_host
 from lockwarden.core.values.errors import Stage
+from lockwarden.core.values.text.amounts import summarize_names
 
 _NOT_COMPLETED: Final = frozenset(
     {

@@ -2,11 +2,12 @@
 
 from collections.abc import Collection, Iterable, Iterator
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.open_requests import OpenRequest, iter_source_requests
-from lockwarden.core.evidence.source_answers import PackageFacts, Problem
+from lockwarden.core.authentication.evidence.open_requests import OpenRequest, iter_source_requests
+from lockwarden.core.authentication.evidence.source_answers import PackageFacts
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
+from lockwarden.core.values.causes import Cause
+from lockwarden.core.values.problem import Problem
 
 
 def collect_causes(items: Iterable[Problem | Reason | PackageFacts]) -> frozenset[Cause]:

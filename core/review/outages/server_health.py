@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.values import ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import Stage
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterator
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, PackageFacts
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow

@@ -9,10 +9,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.observations import ComputedLocally
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.model import Rule
+from lockwarden.core.authentication.evidence.observations import ComputedLocally
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
 from lockwarden.core.review.checks.requirements import is_signed_with
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.restrictions import Restriction, RestrictionKind
@@ -22,10 +20,12 @@ from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.manifests import is_manifest_hash
 from lockwarden.core.review.verdicts.package_approvals import DownloadedPackage
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.policy.model import Rule
 from lockwarden.core.values import Hash, ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.approval_remedies import NAME_MIRROR_HINT, ApproveVersion, Route
-from lockwarden.core.values.signature_schemes import SignatureScheme
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 
 _PACKAGE_SCHEMES: Final = frozenset({SignatureScheme.COSIGN_KEY, SignatureScheme.SIGSTORE})
 """The non-GPG schemes that sign packages. The others sign approvals."""

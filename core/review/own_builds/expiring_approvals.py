@@ -3,10 +3,8 @@
 from collections.abc import Iterable, Iterator
 from datetime import date
 
-from lockwarden.core.approvals.model import Approval
-from lockwarden.core.evidence.source_answers import Problem, SourceRef
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.in_house import list_requirements
+from lockwarden.core.authentication.evidence.source_answers import SourceRef
+from lockwarden.core.authentication.keys.schemes import DOCUMENT_SCHEMES
 from lockwarden.core.review.checks.requirements import find_unsigned_hashes
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.rows import HashRow
@@ -18,10 +16,13 @@ from lockwarden.core.review.verdicts.package_approvals import (
     list_downloaded_packages,
 )
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.approvals.model import Approval
+from lockwarden.core.trust.policy.in_house import list_requirements
 from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.approval_remedies import RENEW_HASH_HINT, RenewApproval
-from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 
 
 def check_expiring_approvals(

@@ -6,14 +6,15 @@ is no loss, because the machines that use it may have other sources.
 
 from collections.abc import Iterable, Iterator
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.own_builds.locked_builds import iter_replaced_versions
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Platform, ProblemCode, Severity
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.problem import Problem
 
 
 def check_lost_packages(

@@ -7,10 +7,10 @@ from collections.abc import Iterable, Iterator
 
 from msgspec import Struct
 
-from lockwarden.core.approvals.model import Approval, Approvals
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.model import BaseSide, diff_entry, filter_comparable_sides
 from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.approvals.model import Approval, Approvals
 from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.hashes import H1
 

@@ -5,18 +5,18 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit, SourceKind
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import Audit, SourceKind
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.own_builds.publisher_or_stranger import has_unknown_publisher, was_approved_as_in_house
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import ProviderAddress
-from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.hints import map_remedies
-from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.public_providers import list_well_known_providers
 from lockwarden.core.values.remedies import FillMirror
+from lockwarden.core.values.text.amounts import summarize_names
+from lockwarden.core.values.urls.mirror_locations import comparable_location
 
 _MAX_NAMES: Final = 3
 

@@ -2,18 +2,19 @@
 
 from collections.abc import Collection, Iterator, Sequence
 
-from lockwarden.core.evidence.source_answers import Audit, Problem, SourceResult
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.review.model.context import RequiredPlatforms, ReviewContext
 from lockwarden.core.review.own_builds.locked_builds import find_patched_builds
 from lockwarden.core.review.own_builds.patch_only import find_patch_only_platforms
 from lockwarden.core.review.own_builds.publisher_or_stranger import collect_origin_hashes
 from lockwarden.core.review.repairs.locked_platforms import format_platforms
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
 from lockwarden.core.values.hints import quote_command
-from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.urls.mirror_locations import comparable_location
 
 
 def check_missing_builds(

@@ -8,11 +8,11 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 
 
 def admit_oci_archives(

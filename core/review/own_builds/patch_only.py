@@ -5,15 +5,15 @@ Without the publisher's hashes, `init` fails if the mirror loses the patch. With
 
 from collections.abc import Iterator
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import PatchOnly
 from lockwarden.core.review.own_builds.publisher_or_stranger import collect_origin_hashes
 from lockwarden.core.review.repairs.locked_platforms import format_platforms
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.package_approvals import list_downloaded_packages
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Platform, ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 
 def find_patch_only(entry: LockedProvider, evidence: Evidence, context: ReviewContext) -> PatchOnly:

@@ -6,12 +6,12 @@ can verify the `zh` of an archive that the mirror serves unchanged.
 
 from collections.abc import Sequence
 
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.model import PolicyRequirement
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.own_builds.patch_only import find_patch_only
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.mirrored_archives import find_unchanged_archives
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.policy.model import PolicyRequirement
 from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.hashes import ZH
 

@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.hcl.diagnostics import quote_name
 from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.terraform.hcl.diagnostics import quote_name
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 
 
 def check_approval_verdicts(address: ProviderAddress, context: ReviewContext) -> Iterator[Problem]:

@@ -5,14 +5,15 @@ from datetime import date
 
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.replacements.model import select_package_hashes
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.package_approvals import find_approved_packages, list_downloaded_packages
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.approvals.model import Approvals
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 
 def is_approved_own_version(entry: LockedProvider, audit: Audit, context: ReviewContext) -> bool:

@@ -8,7 +8,11 @@ accepts the old copy, and a branch can be older than the module's latest release
 from msgspec.structs import replace
 
 from lockwarden.core.review.repairs.repair_rules import may_allow
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, FloatingCopy, ProviderRequirement
+from lockwarden.core.terraform.configuration.requirements import (
+    ConfigurationRequirements,
+    FloatingCopy,
+    ProviderRequirement,
+)
 from lockwarden.core.values import Client, ProviderAddress, Version
 
 

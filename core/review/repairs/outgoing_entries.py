@@ -1,6 +1,6 @@
 """Identify the platforms of an entry whose version is being replaced, without downloading its packages."""
 
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict

@@ -2,8 +2,8 @@
 
 from collections.abc import Set as AbstractSet
 
-from lockwarden.core.evidence.open_requests import OpenRequest, find_timeout, iter_source_requests
-from lockwarden.core.evidence.source_answers import SourceResult
+from lockwarden.core.authentication.evidence.open_requests import OpenRequest, find_timeout, iter_source_requests
+from lockwarden.core.authentication.evidence.source_answers import SourceResult
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, Platform

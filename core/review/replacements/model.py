@@ -7,13 +7,13 @@ from typing import Self
 
 from msgspec import Struct
 
-from lockwarden.core.approvals.model import Approval
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.served import ServedRelease
 from lockwarden.core.review.verdicts.manifests import is_manifest_hash
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.approvals.model import Approval
 from lockwarden.core.values import Hash
 
 

@@ -7,7 +7,7 @@ from itertools import chain
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceRef
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, PackageFacts, SourceRef
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.hashes import H1, ZH

@@ -7,13 +7,13 @@ from typing import Final
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import PackageFacts
+from lockwarden.core.authentication.evidence.source_answers import PackageFacts
 from lockwarden.core.review.contents.package_diff import PackageDiff, PackageTree
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.download_records import DownloadRecord
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.hashes import ZH
-from lockwarden.core.values.labels import LabelledEnum
+from lockwarden.core.values.text.labels import LabelledEnum
 
 MAX_CANDIDATES: Final = 8
 """Number of current packages inspected to find the closest match."""

@@ -4,9 +4,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome, Problem
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.policy.in_house import find_common_declarations, list_requirements
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.changes.scope import Treatment, decide_scope
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.model.context import ReviewContext
@@ -14,8 +12,11 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.runs.default_branch_faults import is_fault_of_default_branch
 from lockwarden.core.review.verdicts.manifests import is_manifest_hash
+from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.trust.policy.in_house import find_common_declarations, list_requirements
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 
 
 def find_skipped_providers(

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from lockwarden.core.evidence.observations import ComputedLocally
+from lockwarden.core.authentication.evidence.observations import ComputedLocally
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.hashes import H1

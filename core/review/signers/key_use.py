@@ -5,13 +5,13 @@ from datetime import datetime
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.observations import SignedBy
-from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceResult
-from lockwarden.core.policy.pins import signers_by_document
+from lockwarden.core.authentication.evidence.observations import SignedBy
+from lockwarden.core.authentication.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceResult
+from lockwarden.core.authentication.keys.copies import is_signer_revoked, select_current_copies
+from lockwarden.core.authentication.keys.signing_keys import ConclusionKind, KeyEvaluation, KeySeen, SignatureState
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
+from lockwarden.core.trust.policy.pins import signers_by_document
 from lockwarden.core.values import Hash, ProviderAddress, Version
-from lockwarden.core.values.key_copies import is_signer_revoked, select_current_copies
-from lockwarden.core.values.signing_keys import ConclusionKind, KeyEvaluation, KeySeen, SignatureState
 
 
 class SignedByKey(Struct, frozen=True, kw_only=True):

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Audit, OciChain, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Audit, OciChain, SourceResult
 from lockwarden.core.values import Hash
 from lockwarden.core.values.hashes import ZH
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.provider_patterns import ProviderPattern

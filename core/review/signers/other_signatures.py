@@ -5,15 +5,15 @@ from collections.abc import Iterable, Iterator
 
 from msgspec import Struct
 
-from lockwarden.core.approvals.model import ApprovalSignature
-from lockwarden.core.evidence.observations import OtherSignature
-from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.observations import OtherSignature
+from lockwarden.core.authentication.evidence.seen_signatures import SeenSignature
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.schemes import EvidenceState, SignedDocument, SignedKind, Signer
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.approvals.model import ApprovalSignature
 from lockwarden.core.values import Hash, ProviderAddress, Version
-from lockwarden.core.values.signature_schemes import EvidenceState, SignedDocument, SignedKind, Signer
 
 
 class OtherSigning(Struct, frozen=True, kw_only=True):

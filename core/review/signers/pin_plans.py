@@ -6,17 +6,17 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.open_requests import find_signature_failure
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.model import Policy
+from lockwarden.core.authentication.evidence.open_requests import find_signature_failure
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.official import find_official_key
+from lockwarden.core.authentication.keys.signing_keys import KeySeen
 from lockwarden.core.review.changes.signer_rules import find_new_signers, list_signers
 from lockwarden.core.review.checks.accepted_signers import can_pin_with_change, is_denied_signer, is_intact
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.signers.key_use import collect_key_uses
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.official_keys import find_official_key
-from lockwarden.core.values.signing_keys import KeySeen
 
 
 class MergeAdvice(Enum):

@@ -10,22 +10,22 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.hcl.writing import NamedValue, format_hcl_block
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.policy.other_signers import MAX_OWNER_LENGTH
-from lockwarden.core.policy.pins import has_checksum_documents, signers_by_document
-from lockwarden.core.policy.read import REQUIRE, SIGNING_KEY
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.copies import select_current_copies
+from lockwarden.core.authentication.keys.official import OFFICIAL_KEYS, find_official_key
+from lockwarden.core.authentication.keys.signing_keys import KeySeen, KeyState
 from lockwarden.core.review.checks.official_signers import find_unofficial_signers
 from lockwarden.core.review.signers.platform_proposal import PartialRequirement, propose_platforms
 from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entries
 from lockwarden.core.review.signers.signers_proposal import propose_other_signers
 from lockwarden.core.review.verdicts.package_approvals import DownloadedPackage
+from lockwarden.core.terraform.hcl.writing import NamedValue, format_hcl_block
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.trust.policy.other_signers import MAX_OWNER_LENGTH
+from lockwarden.core.trust.policy.pins import has_checksum_documents, signers_by_document
+from lockwarden.core.trust.policy.read import REQUIRE, SIGNING_KEY
 from lockwarden.core.values import Platform, ProviderAddress
-from lockwarden.core.values.key_copies import select_current_copies
-from lockwarden.core.values.official_keys import OFFICIAL_KEYS, find_official_key
-from lockwarden.core.values.printable import escape_controls
-from lockwarden.core.values.signing_keys import KeySeen, KeyState
+from lockwarden.core.values.text.printable import escape_controls
 
 _ALL_PROVIDERS: Final = "*/*/*"
 _HEADER: Final = """\

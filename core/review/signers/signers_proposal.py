@@ -6,13 +6,13 @@ The rules are commented out, because the keys' owners are not verified.
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
-from lockwarden.core.approvals.model import Approvals, DocumentVerdict
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.hcl.writing import NamedValue, format_hcl_block
-from lockwarden.core.policy.read import SIGNING_IDENTITY, SIGNING_KEY
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.schemes import EvidenceState, SignatureScheme, Signer
+from lockwarden.core.terraform.hcl.writing import NamedValue, format_hcl_block
+from lockwarden.core.trust.approvals.model import Approvals, DocumentVerdict
+from lockwarden.core.trust.policy.read import SIGNING_IDENTITY, SIGNING_KEY
 from lockwarden.core.values import ProviderAddress
-from lockwarden.core.values.printable import escape_controls
-from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme, Signer
+from lockwarden.core.values.text.printable import escape_controls
 
 _KEY_INSTRUCTIONS = (
     "A release claims to be signed by this key. The signature has not been verified.\n"

@@ -1,9 +1,9 @@
 """Determine whether a release is signed."""
 
-from lockwarden.core.evidence.dispositions import Summary
-from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.policy.pins import has_checksum_documents
-from lockwarden.core.values.labels import LabelledEnum
+from lockwarden.core.authentication.evidence.dispositions import Summary
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
+from lockwarden.core.trust.policy.pins import has_checksum_documents
+from lockwarden.core.values.text.labels import LabelledEnum
 
 
 class Signing(LabelledEnum):

@@ -6,7 +6,7 @@ hash is unexplained or unchecked.
 
 from collections.abc import Iterator
 
-from lockwarden.core.evidence.source_answers import HashList
+from lockwarden.core.authentication.evidence.source_answers import HashList
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.values import Hash

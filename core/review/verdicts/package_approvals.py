@@ -9,9 +9,10 @@ from datetime import date
 
 from msgspec import Struct
 
-from lockwarden.core.approvals.model import Approval, Approvals
-from lockwarden.core.evidence.source_answers import Audit, PackageFacts, Problem, SourceRef
+from lockwarden.core.authentication.evidence.source_answers import Audit, PackageFacts, SourceRef
+from lockwarden.core.trust.approvals.model import Approval, Approvals
 from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Version
+from lockwarden.core.values.problem import Problem
 
 
 class DownloadedPackage(Struct, frozen=True, kw_only=True):

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
-from lockwarden.core.evidence.observations import ComputedLocally
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceResult, format_source
+from lockwarden.core.authentication.evidence.observations import ComputedLocally
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, SourceResult, format_source
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone, make_open_reason
 from lockwarden.core.values import Platform
 from lockwarden.core.values.platforms import by_popularity

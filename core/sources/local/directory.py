@@ -3,8 +3,8 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from lockwarden.core.evidence.events import EventCallback, LookupStarted
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceRef
+from lockwarden.core.authentication.evidence.events import EventCallback, LookupStarted
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider
 from lockwarden.core.sources.local.reading import DirectoryReader
@@ -18,6 +18,7 @@ from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values import ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import NotThereError, SourceError
+from lockwarden.core.values.problem import Problem
 
 
 class PackageDirectory:

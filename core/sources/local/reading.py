@@ -3,9 +3,9 @@
 from pathlib import Path
 from typing import Protocol
 
-from lockwarden.core.cache.package_metadata import InspectedPackage
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.cache.unpacked_packages import DirectoryMetadata, inspect_directory
+from lockwarden.core.sources.cache.package_metadata import InspectedPackage
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.cache.unpacked_packages import DirectoryMetadata, inspect_directory
 from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider, find_provider
 from lockwarden.core.system.blocking import run_stoppable
 from lockwarden.core.values import ProviderAddress

@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
-from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
+from lockwarden.core.authentication.evidence.events import EventCallback
+from lockwarden.core.authentication.evidence.source_answers import SourceKind, SourceRef
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.local.directory import PackageDirectory
 from lockwarden.core.sources.local.reading import DirectoryReader, DiskDirectoryReader

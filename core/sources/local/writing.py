@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Any, Final
 from urllib.parse import unquote
 
-from lockwarden.core.cache.package_files import READ_SIZE, OpenFile
-from lockwarden.core.evidence.source_answers import PackageFacts
+from lockwarden.core.authentication.evidence.source_answers import PackageFacts
+from lockwarden.core.sources.cache.package_files import READ_SIZE, OpenFile
 from lockwarden.core.system.atomic_writing import stage_file, sync_directory
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.errors import InputError, InvalidVersionError

@@ -5,12 +5,12 @@ from typing import Final
 import httpx
 from msgspec import Struct
 
-from lockwarden.core.http.access_hints import get_credentials_hint
-from lockwarden.core.http.busy_servers import get_status_phrase
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.redirect_policy import MAX_MIRROR_REDIRECTS
-from lockwarden.core.http.server_messages import quote_server_message
+from lockwarden.core.sources.http.access_hints import get_credentials_hint
+from lockwarden.core.sources.http.busy_servers import get_status_phrase
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.documents import HttpDocument
+from lockwarden.core.sources.http.redirect_policy import MAX_MIRROR_REDIRECTS
+from lockwarden.core.sources.http.server_messages import quote_server_message
 from lockwarden.core.sources.protocols.discovery import PROVIDERS_SERVICE
 from lockwarden.core.sources.protocols.mirror_documents import (
     MirrorArchive,
@@ -25,9 +25,9 @@ from lockwarden.core.system.budget import get_current_budget
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError, looks_like_html
-from lockwarden.core.values.mirror_locations import check_mirror_hostname
 from lockwarden.core.values.secret import Secret
-from lockwarden.core.values.urls import get_url_host, redact_url
+from lockwarden.core.values.urls.mirror_locations import check_mirror_hostname
+from lockwarden.core.values.urls.parsing import get_url_host, redact_url
 
 MAX_DOCUMENT_SIZE: Final = 8 * 1024 * 1024
 """An index of 1,000 versions takes about 20 kB."""

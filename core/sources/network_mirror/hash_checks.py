@@ -9,10 +9,10 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive
 from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES
+from lockwarden.core.values.problem import Problem
 
 _MAX_PROBLEMS: Final = 20
 _MAX_EXAMPLES: Final = 5

@@ -10,12 +10,16 @@ from functools import cached_property, partial
 
 from msgspec import Struct
 
-from lockwarden.core.cache.hashed_packages import MirrorDownload
-from lockwarden.core.cache.package_metadata import InspectedPackage
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.observations import Document, ListedByMirror, Observation, ReportedByTrustedMirror
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.events import EventCallback
+from lockwarden.core.authentication.evidence.observations import (
+    Document,
+    ListedByMirror,
+    Observation,
+    ReportedByTrustedMirror,
+)
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
+from lockwarden.core.sources.cache.hashed_packages import MirrorDownload
+from lockwarden.core.sources.cache.package_metadata import InspectedPackage
 from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReporter
 from lockwarden.core.sources.network_mirror.hash_checks import (
     ExpectedHashes,
@@ -32,8 +36,10 @@ from lockwarden.core.sources.package_content import (
 )
 from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive
 from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES
+from lockwarden.core.values.problem import Problem
 
 
 class _PackageResult(Struct, frozen=True, kw_only=True):

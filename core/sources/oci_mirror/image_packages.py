@@ -13,11 +13,10 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.observations import Basis, ComputedLocally
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef
-from lockwarden.core.oci.blobs import BlobClient
-from lockwarden.core.oci.documents import (
+from lockwarden.core.authentication.evidence.observations import Basis, ComputedLocally
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, SourceRef
+from lockwarden.core.sources.oci.blobs import BlobClient
+from lockwarden.core.sources.oci.documents import (
     Descriptor,
     ImageConfig,
     ImageDocument,
@@ -25,10 +24,10 @@ from lockwarden.core.oci.documents import (
     read_image,
     read_image_config,
 )
-from lockwarden.core.oci.layers import MAX_LAYERS, Layer, inspect_layers
-from lockwarden.core.oci.manifests import Manifest, ManifestClient
-from lockwarden.core.oci.media_types import CONFIGS, DOCKER_LIST, GZIP_LAYERS, IMAGES, INDEXES, TAR_LAYERS
-from lockwarden.core.oci.trees import TreeMetadata
+from lockwarden.core.sources.oci.layers import MAX_LAYERS, Layer, inspect_layers
+from lockwarden.core.sources.oci.manifests import Manifest, ManifestClient
+from lockwarden.core.sources.oci.media_types import CONFIGS, DOCKER_LIST, GZIP_LAYERS, IMAGES, INDEXES, TAR_LAYERS
+from lockwarden.core.sources.oci.trees import TreeMetadata
 from lockwarden.core.sources.oci_mirror.platform_selection import describe_ambiguity
 from lockwarden.core.sources.oci_mirror.release import TERRAFORM_REFUSAL, BytesProgress, ExaminedManifest
 from lockwarden.core.sources.oci_mirror.unsupported_artifacts import (
@@ -41,12 +40,14 @@ from lockwarden.core.sources.oci_mirror.unsupported_artifacts import (
 )
 from lockwarden.core.sources.package_content import describe_missing_executable, find_executable_problem, has_executable
 from lockwarden.core.values import Client, ClientSettings, Hash, Platform, ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.archive_faults import image_code
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 
 _NOT_INSTALLED: Final = (
     "the provider is packaged as a container image, a draft format that no OpenTofu release supports"

@@ -4,19 +4,19 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import OciChain, Problem, SourceRef, SourceResult
-from lockwarden.core.oci.authentication import RepositoryAuth
-from lockwarden.core.oci.blobs import BlobClient
-from lockwarden.core.oci.documents import IndexDocument, read_index
-from lockwarden.core.oci.manifests import Manifest, ManifestClient, ResolvedTag
-from lockwarden.core.oci.media_types import DOCKER_LIST, IMAGES, OCI_INDEX, PROVIDER, PROVIDER_TARGET
-from lockwarden.core.oci.referrers import ReferrerClient
-from lockwarden.core.oci.registry import OciClient
-from lockwarden.core.oci.tags import TagList
+from lockwarden.core.authentication.evidence.events import EventCallback
+from lockwarden.core.authentication.evidence.source_answers import OciChain, SourceRef, SourceResult
+from lockwarden.core.sources.cache.packages import PackageStore
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.missing_release import AbsentRelease
+from lockwarden.core.sources.oci.authentication import RepositoryAuth
+from lockwarden.core.sources.oci.blobs import BlobClient
+from lockwarden.core.sources.oci.documents import IndexDocument, read_index
+from lockwarden.core.sources.oci.manifests import Manifest, ManifestClient, ResolvedTag
+from lockwarden.core.sources.oci.media_types import DOCKER_LIST, IMAGES, OCI_INDEX, PROVIDER, PROVIDER_TARGET
+from lockwarden.core.sources.oci.referrers import ReferrerClient
+from lockwarden.core.sources.oci.registry import OciClient
+from lockwarden.core.sources.oci.tags import TagList
 from lockwarden.core.sources.oci_mirror.image_packages import (
     ImagePackages,
     ImageReader,
@@ -39,6 +39,7 @@ from lockwarden.core.values import ClientSettings, Platform, ProblemCode, Provid
 from lockwarden.core.values.errors import BadAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.oci_references import Digest, format_version_tag
+from lockwarden.core.values.problem import Problem
 
 _MAX_EXAMPLES: Final = 5
 

@@ -6,8 +6,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.oci.documents import Descriptor, ImageDocument, IndexDocument
-from lockwarden.core.oci.media_types import OCI_INDEX, OCI_MANIFEST, PROVIDER_TARGET, ZIP_LAYER
+from lockwarden.core.sources.oci.documents import Descriptor, ImageDocument, IndexDocument
+from lockwarden.core.sources.oci.media_types import OCI_INDEX, OCI_MANIFEST, PROVIDER_TARGET, ZIP_LAYER
 from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.oci_references import Digest
 

@@ -12,16 +12,23 @@ from typing import Final, Protocol
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.observations import Document, ListedByMirror, Observation
-from lockwarden.core.evidence.source_answers import OciChain, Outcome, PackageFacts, Problem, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.events import EventCallback
+from lockwarden.core.authentication.evidence.observations import Document, ListedByMirror, Observation
+from lockwarden.core.authentication.evidence.source_answers import (
+    OciChain,
+    Outcome,
+    PackageFacts,
+    SourceRef,
+    SourceResult,
+)
 from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReporter
 from lockwarden.core.sources.oci_mirror.signatures import NO_INDEX_SIGNATURES, IndexSignatures
 from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import NotThereError, SourceError
 from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.problem import Problem
 
 TERRAFORM_REFUSAL: Final = "Terraform does not support OCI mirrors"
 BytesProgress = Callable[[int, int | None], None]

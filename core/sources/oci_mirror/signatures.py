@@ -9,22 +9,22 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.observations import Observation, OtherSignature
-from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.oci.documents import Descriptor
-from lockwarden.core.oci.referrers import AttachedLayer, ReferrerClient
-from lockwarden.core.signing.cosign.parsing import (
+from lockwarden.core.authentication.cosign.parsing import (
     MAX_BUNDLE_BYTES,
     SIMPLE_SIGNING,
     is_bundle,
     parse_signature_layer,
     parse_sigstore_bundle,
 )
-from lockwarden.core.signing.cosign.statements import MAX_PAYLOAD_BYTES
+from lockwarden.core.authentication.cosign.statements import MAX_PAYLOAD_BYTES
+from lockwarden.core.authentication.evidence.observations import Observation, OtherSignature
+from lockwarden.core.authentication.evidence.seen_signatures import SeenSignature
+from lockwarden.core.authentication.keys.schemes import SignedDocument, SignedKind
+from lockwarden.core.sources.oci.documents import Descriptor
+from lockwarden.core.sources.oci.referrers import AttachedLayer, ReferrerClient
 from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.oci_references import Digest
-from lockwarden.core.values.signature_schemes import SignedDocument, SignedKind
 
 MAX_SIGNATURES: Final = 64
 

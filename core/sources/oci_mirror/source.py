@@ -5,13 +5,13 @@ Digests identify packages but do not authenticate them.
 
 from collections.abc import Sequence
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import EventCallback, LookupStarted
-from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
-from lockwarden.core.oci.registry import OciClient
-from lockwarden.core.oci.tags import TagList, list_tags
+from lockwarden.core.authentication.evidence.events import EventCallback, LookupStarted
+from lockwarden.core.authentication.evidence.source_answers import SourceKind, SourceRef
+from lockwarden.core.sources.cache.packages import PackageStore
 from lockwarden.core.sources.interface import OpenRelease
 from lockwarden.core.sources.missing_release import AbsentRelease
+from lockwarden.core.sources.oci.registry import OciClient
+from lockwarden.core.sources.oci.tags import TagList, list_tags
 from lockwarden.core.sources.oci_mirror.lookup import OciReleaseLookup
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values import ClientSettings, Platform, ProblemCode, ProviderAddress, Version

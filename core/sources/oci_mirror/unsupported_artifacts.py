@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from lockwarden.core.oci.media_types import (
+from lockwarden.core.sources.oci.media_types import (
     DOCKER_LIST,
     INDEXES,
     MODULE,

@@ -9,12 +9,11 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.observations import Basis, ComputedLocally, Document, Observation
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef
-from lockwarden.core.oci.blobs import Blob, BlobClient
-from lockwarden.core.oci.documents import Descriptor, read_image
-from lockwarden.core.oci.manifests import Manifest, ManifestClient
+from lockwarden.core.authentication.evidence.observations import Basis, ComputedLocally, Document, Observation
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, SourceRef
+from lockwarden.core.sources.oci.blobs import Blob, BlobClient
+from lockwarden.core.sources.oci.documents import Descriptor, read_image
+from lockwarden.core.sources.oci.manifests import Manifest, ManifestClient
 from lockwarden.core.sources.oci_mirror.platform_selection import (
     LayerChoice,
     ProviderIndex,
@@ -29,10 +28,12 @@ from lockwarden.core.sources.package_content import (
     iter_archive_observations,
 )
 from lockwarden.core.values import Client, ClientSettings, Hash, Platform, ProblemCode, Severity
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.problem import Problem
 
 READ_AHEAD: Final = 64
 """Maximum manifests prefetched for their claimed hashes. Go supports fewer platforms than this."""

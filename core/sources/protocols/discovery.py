@@ -6,13 +6,13 @@ Service URLs may be relative to the document's final URL. The URL rules are enfo
 from collections.abc import Mapping
 from typing import Any, Final
 
-from lockwarden.core.http.access_hints import PUBLIC_REGISTRY_DENIED_HINT
-from lockwarden.core.http.server_messages import quote_server_message
+from lockwarden.core.sources.http.access_hints import PUBLIC_REGISTRY_DENIED_HINT
+from lockwarden.core.sources.http.server_messages import quote_server_message
 from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
-from lockwarden.core.values.urls import resolve_url
+from lockwarden.core.values.urls.parsing import resolve_url
 
 PROVIDERS_SERVICE: Final = "providers.v1"
 """The only supported version of the provider registry protocol."""

@@ -16,7 +16,7 @@ from lockwarden.core.values.errors import (
     Stage,
 )
 from lockwarden.core.values.go_json import read_json
-from lockwarden.core.values.urls import resolve_url
+from lockwarden.core.values.urls.parsing import resolve_url
 
 MAX_VERSIONS: Final = 50_000
 """The providers with the most releases have several hundred."""

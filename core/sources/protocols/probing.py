@@ -10,7 +10,7 @@ from typing import Final
 import httpx
 from msgspec import Struct
 
-from lockwarden.core.http.client import HttpClient
+from lockwarden.core.sources.http.client import HttpClient
 from lockwarden.core.sources.protocols.discovery import DISCOVERY_PATH, PROVIDERS_SERVICE
 from lockwarden.core.sources.protocols.registry_documents import read_services, read_versions
 from lockwarden.core.sources.single_flight import SingleFlight
@@ -18,7 +18,7 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.go_json import BodyError
-from lockwarden.core.values.urls import get_url_host, redact_url, resolve_url
+from lockwarden.core.values.urls.parsing import get_url_host, redact_url, resolve_url
 
 _MAX_RESPONSE_SIZE: Final = 1024 * 1024
 _JSON: Final = frozenset({"application/json"})

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 import msgspec
 
-from lockwarden.core.evidence.source_answers import RegistryDate
+from lockwarden.core.authentication.evidence.source_answers import RegistryDate
 from lockwarden.core.values import Version
 from lockwarden.core.values.errors import InvalidVersionError
 from lockwarden.core.values.go_json import read_json

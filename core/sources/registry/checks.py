@@ -7,13 +7,13 @@ which can crash.
 
 from collections.abc import Iterator
 
+from lockwarden.core.authentication.keys.signing_keys import ConclusionKind
 from lockwarden.core.sources.protocols.registry_documents import PackageClaim
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums import BadLine
 from lockwarden.core.values import Client, ClientSettings, Hash
 from lockwarden.core.values.hashes import ZH
-from lockwarden.core.values.signing_keys import ConclusionKind
 
 
 def find_client_rejection(

@@ -15,16 +15,20 @@ from urllib.parse import quote
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.causes import GONE_STATUSES
-from lockwarden.core.evidence.observations import Document
-from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.http.access_hints import find_responding_proxy, get_access_denied_hint, get_not_found_hint
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.retries import RetryBudget
-from lockwarden.core.http.server_messages import WITHHELD, contains_secret, drop_generic_not_found, quote_server_message
-from lockwarden.core.http.signed_links import Relist
+from lockwarden.core.authentication.evidence.observations import Document
+from lockwarden.core.authentication.evidence.source_answers import Outcome
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.access_hints import find_responding_proxy, get_access_denied_hint, get_not_found_hint
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.documents import HttpDocument
+from lockwarden.core.sources.http.retries import RetryBudget
+from lockwarden.core.sources.http.server_messages import (
+    WITHHELD,
+    contains_secret,
+    drop_generic_not_found,
+    quote_server_message,
+)
+from lockwarden.core.sources.http.signed_links import Relist
 from lockwarden.core.sources.package_task import PackageEvidence, PackageTask, fetch_package_evidence
 from lockwarden.core.sources.protocols.discovery import (
     add_mirror_hint,
@@ -43,16 +47,15 @@ from lockwarden.core.sources.protocols.release_dates import ReleaseDates, read_d
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.system.budget import get_current_budget
-from lockwarden.core.tfconfig.blocks.hosts import GENERIC_HOST
+from lockwarden.core.terraform.configuration.blocks.hosts import GENERIC_HOST
 from lockwarden.core.values import Client, Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.addresses import Hostname
+from lockwarden.core.values.causes import GONE_STATUSES
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError
 from lockwarden.core.values.hashes import zh_of_digest
-from lockwarden.core.values.path_secrets import PLACEHOLDER, list_path_secrets
-from lockwarden.core.values.url_tokens import list_url_tokens
-from lockwarden.core.values.urls import (
+from lockwarden.core.values.urls.parsing import (
     RELEASE_DATES_QUERY,
     get_url_host,
     join_url,
@@ -60,6 +63,8 @@ from lockwarden.core.values.urls import (
     redact_url,
     validate_request_url,
 )
+from lockwarden.core.values.urls.path_secrets import PLACEHOLDER, list_path_secrets
+from lockwarden.core.values.urls.tokens import list_url_tokens
 
 DISCOVERY_LIMIT: Final = 1024 * 1024
 VERSIONS_LIMIT: Final = 8 * 1024 * 1024
@@ -417,7 +422,7 @@ def _make_access_error(document: HttpDocument, host: Hostname, proxy: str, stage
 
 
 def _format_status(document: HttpDocument) -> str:
-    from lockwarden.core.http.busy_servers import get_status_phrase
+    from lockwarden.core.sources.http.busy_servers import get_status_phrase
 
     return f"{document.status} {get_status_phrase(document.status)}".rstrip() + quote_server_message(
         document.server_message

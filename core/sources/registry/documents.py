@@ -9,7 +9,8 @@ import hashlib
 from functools import partial
 from typing import Final
 
-from lockwarden.core.evidence.observations import Document
+from lockwarden.core.authentication.evidence.observations import Document
+from lockwarden.core.authentication.keys.signing_keys import SignatureReport
 from lockwarden.core.sources.interface import SignatureVerifierPort
 from lockwarden.core.sources.registry.client import RegistryClient
 from lockwarden.core.sources.registry.package_response import PackageResponse
@@ -19,8 +20,7 @@ from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.system.budget import get_current_budget
 from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage, ToolError
-from lockwarden.core.values.signing_keys import SignatureReport
-from lockwarden.core.values.urls import redact_url
+from lockwarden.core.values.urls.parsing import redact_url
 
 MAX_SIGNATURE_SIZE: Final = 64 * 1024
 """One signature takes a few hundred bytes."""

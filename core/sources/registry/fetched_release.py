@@ -15,15 +15,16 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import Observation
-from lockwarden.core.evidence.source_answers import (
+from lockwarden.core.authentication.evidence.observations import Observation
+from lockwarden.core.authentication.evidence.source_answers import (
     ListedVersions,
     Outcome,
     PackageFacts,
-    Problem,
     SourceRef,
     SourceResult,
 )
+from lockwarden.core.authentication.keys.copies import select_current_copies
+from lockwarden.core.authentication.keys.signing_keys import KeySeen
 from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.registry.checks import has_rejected_claim
 from lockwarden.core.sources.registry.checksum_coverage import ChecksumCoverage, sort_by_popularity
@@ -43,9 +44,8 @@ from lockwarden.core.sources.registry.sums_observations import (
 from lockwarden.core.sources.registry.sums_problems import find_sums_problems, find_unsigned_sums_problems
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.errors import NotThereError, SourceError
-from lockwarden.core.values.key_copies import select_current_copies
 from lockwarden.core.values.platforms import by_popularity
-from lockwarden.core.values.signing_keys import KeySeen
+from lockwarden.core.values.problem import Problem
 
 
 class _SumsAnalysis(Struct, frozen=True, kw_only=True):

@@ -3,10 +3,10 @@
 from collections.abc import Callable, Sequence
 from functools import cached_property
 
-from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.left_out_origin import LeftOutOrigin
-from lockwarden.core.evidence.source_answers import SourceRef
-from lockwarden.core.http.reachability import HostProbe
+from lockwarden.core.authentication.evidence.events import EventCallback
+from lockwarden.core.authentication.evidence.left_out_origin import LeftOutOrigin
+from lockwarden.core.authentication.evidence.source_answers import SourceRef
+from lockwarden.core.sources.http.reachability import HostProbe
 from lockwarden.core.sources.interface import OpenRelease, VersionedSource
 from lockwarden.core.sources.missing_release import LeftOutRelease
 from lockwarden.core.values import Platform, ProviderAddress, Version

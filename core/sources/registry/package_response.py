@@ -6,13 +6,13 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.observations import Document
+from lockwarden.core.authentication.evidence.observations import Document
 from lockwarden.core.sources.protocols.registry_documents import RegistryPackageMetadata
 from lockwarden.core.sources.registry.package_names import FileLabel, classify_file_name
 from lockwarden.core.values import Platform, ProblemCode, Version
 from lockwarden.core.values.errors import BadAnswerError, InvalidVersionError, Stage
 from lockwarden.core.values.platforms import POPULARITY
-from lockwarden.core.values.urls import resolve_url
+from lockwarden.core.values.urls.parsing import resolve_url
 
 LOWEST_PROTOCOL: Final = 5
 """The oldest plugin protocol that current Terraform and OpenTofu support."""

@@ -10,9 +10,9 @@ from datetime import datetime
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.archives.facts import ArchiveFacts
-from lockwarden.core.evidence.observations import Observation
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem
+from lockwarden.core.authentication.archives.facts import ArchiveFacts
+from lockwarden.core.authentication.evidence.observations import Observation
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts
 from lockwarden.core.sources.package_content import (
     describe_exceeded_limit,
     find_archive_problems,
@@ -23,6 +23,7 @@ from lockwarden.core.sources.registry.checks import find_client_rejection
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values import Client, ClientSettings, Hash, ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 
 class ReceivedPackage(Struct, frozen=True, kw_only=True):

@@ -6,15 +6,16 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts
 from lockwarden.core.sources.missing_release import describe_source_error
 from lockwarden.core.sources.registry.checks import find_metadata_rejection
 from lockwarden.core.sources.registry.checksum_coverage import ChecksumCoverage
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.packages import find_response_problems
 from lockwarden.core.values import ClientSettings, Platform, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, BadAnswerError, NotThereError, SourceError, Stage
+from lockwarden.core.values.problem import Problem
 
 _INTERRUPTED_TRANSFERS: Final = frozenset({ProblemCode.SHORT_BODY, ProblemCode.NOT_CONTINUED})
 _PREVENTS_DOWNLOAD: Final = frozenset({ProblemCode.PROTOCOL_UNSUPPORTED, ProblemCode.ANSWER_FOR_OTHER_RELEASE})

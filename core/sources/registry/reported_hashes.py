@@ -11,13 +11,13 @@ from functools import cached_property, partial
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.observations import ListShape, Observation, ReportedByRegistry
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.authentication.evidence.observations import ListShape, Observation, ReportedByRegistry
 from lockwarden.core.sources.protocols.registry_documents import PackageClaim
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
 from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.problem import Problem
 
 _MAX_EXAMPLES = 5
 

@@ -3,12 +3,17 @@
 from collections.abc import Iterator
 from typing import Final
 
-from lockwarden.core.evidence.expired_keys import build_expiry_warning, describe_expiry
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.authentication.evidence.expired_keys import build_expiry_warning, describe_expiry
+from lockwarden.core.authentication.keys.signing_keys import (
+    DOCUMENT_MISMATCH,
+    ConclusionKind,
+    KeyEvaluation,
+    SignatureState,
+)
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
-from lockwarden.core.values.signing_keys import DOCUMENT_MISMATCH, ConclusionKind, KeyEvaluation, SignatureState
+from lockwarden.core.values.problem import Problem
 
 WEAK_DIGESTS: Final = frozenset({"md5", "sha1", "ripemd160"})
 """Digest algorithms with inadequate collision resistance."""

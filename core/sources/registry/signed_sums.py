@@ -14,13 +14,9 @@ from functools import cached_property
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.observations import Document
-from lockwarden.core.evidence.source_answers import DocumentSignature
-from lockwarden.core.sources.registry.package_names import FileKind, FileLabel, classify_listed_files
-from lockwarden.core.sources.registry.sums import Sums, SumsLine
-from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
-from lockwarden.core.values.amounts import summarize_names
-from lockwarden.core.values.signing_keys import (
+from lockwarden.core.authentication.evidence.observations import Document
+from lockwarden.core.authentication.evidence.source_answers import DocumentSignature
+from lockwarden.core.authentication.keys.signing_keys import (
     Conclusion,
     ConclusionKind,
     KeyEvaluation,
@@ -28,6 +24,10 @@ from lockwarden.core.values.signing_keys import (
     SignatureState,
     predict_client_result,
 )
+from lockwarden.core.sources.registry.package_names import FileKind, FileLabel, classify_listed_files
+from lockwarden.core.sources.registry.sums import Sums, SumsLine
+from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
+from lockwarden.core.values.text.amounts import summarize_names
 
 _EXPIRED = frozenset({SignatureState.EXPIRED_KEY, SignatureState.EXPIRED_SIGNATURE})
 _FAILURES = (

@@ -5,20 +5,18 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from types import MappingProxyType
 from typing import Final
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.causes import Cause, is_outage
-from lockwarden.core.evidence.events import EventCallback, LookupStarted
-from lockwarden.core.evidence.source_answers import (
+from lockwarden.core.authentication.evidence.events import EventCallback, LookupStarted
+from lockwarden.core.authentication.evidence.source_answers import (
     DIRECT,
     Outcome,
-    Problem,
     RegistryDate,
     SourceKind,
     SourceRef,
     SourceResult,
 )
-from lockwarden.core.http.client import HttpClient
+from lockwarden.core.sources.cache.packages import PackageStore
 from lockwarden.core.sources.checked_packages import PackageReporter
+from lockwarden.core.sources.http.client import HttpClient
 from lockwarden.core.sources.interface import OpenRelease, SignatureVerifierPort
 from lockwarden.core.sources.missing_release import AbsentRelease
 from lockwarden.core.sources.package_task import PackageEvidence
@@ -33,9 +31,11 @@ from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.candidate_versions import list_candidates
+from lockwarden.core.values.causes import Cause, is_outage
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import POPULARITY, by_popularity
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.remedies import LockVersion
 
 MAX_EXTRA_PLATFORMS: Final = 64

@@ -8,12 +8,13 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.evidence.observations import ListShape, Observation, ReportedByRegistry, SignedBy
-from lockwarden.core.evidence.source_answers import HashList, Problem
+from lockwarden.core.authentication.evidence.observations import ListShape, Observation, ReportedByRegistry, SignedBy
+from lockwarden.core.authentication.evidence.source_answers import HashList
+from lockwarden.core.authentication.keys.signing_keys import KeyEvaluation, SignatureState
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.hashes import ZH
-from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
+from lockwarden.core.values.problem import Problem
 
 MAX_SIGNED_LINES: Final = 50_000
 """Maximum signature observations per release (lines times signers)."""

@@ -3,11 +3,11 @@
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.sources.registry.package_names import FileKind, NameStyle
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums_observations import select_authoritative_sums
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 _MAX_EXAMPLES: Final = 5
 

@@ -7,23 +7,23 @@ from itertools import islice
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.git.executable import Git
-from lockwarden.core.git.trees import TreeDirectory, find_tree_directory, read_small_files, read_tree_file
-from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
-from lockwarden.core.tfconfig.module_tree.module_files import ModuleCache
-from lockwarden.core.tfconfig.parsing.files import (
+from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules
+from lockwarden.core.terraform.configuration.module_tree.module_files import ModuleCache
+from lockwarden.core.terraform.configuration.parsing.files import (
     ConfigurationLimits,
     DirectoryListing,
     ReadBudget,
     parse_configuration,
 )
-from lockwarden.core.tfconfig.parsing.names import is_configuration
-from lockwarden.core.tfconfig.parsing.syntax import Body, UnreadableProblem
-from lockwarden.core.tfconfig.reading import read_requirements
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.terragrunt_model.placements import Placement
+from lockwarden.core.terraform.configuration.parsing.names import is_configuration
+from lockwarden.core.terraform.configuration.parsing.syntax import Body, UnreadableProblem
+from lockwarden.core.terraform.configuration.reading import read_requirements
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements
+from lockwarden.core.terraform.configuration.terragrunt_model.placements import Placement
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.git.executable import Git
+from lockwarden.core.workspace.git.trees import TreeDirectory, find_tree_directory, read_small_files, read_tree_file
 
 COMMIT_ROOT: Final = Path("/repository")
 """A placeholder root, so that paths that escape the repository can be detected."""

@@ -9,22 +9,22 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.sharing import compute_once_per_run
-from lockwarden.core.tfconfig.module_tree.module_files import ModuleCache
-from lockwarden.core.tfconfig.parsing.syntax import UnreadableProblem
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.terragrunt_model.placements import Placement
+from lockwarden.core.terraform.configuration.module_tree.module_files import ModuleCache
+from lockwarden.core.terraform.configuration.parsing.syntax import UnreadableProblem
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements
+from lockwarden.core.terraform.configuration.terragrunt_model.placements import Placement
 from lockwarden.core.values import Client
 from lockwarden.core.workspace.baseline.committed_configuration import (
     COMMIT_ROOT,
     CommittedFiles,
     read_committed_requirements,
 )
+from lockwarden.core.workspace.git.repository import Repository
+from lockwarden.core.workspace.git.sharing import compute_once_per_run
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 if TYPE_CHECKING:
-    from lockwarden.core.modules.model.listing import ListedCall
+    from lockwarden.core.review.modules.model.listing import ListedCall
 
 
 class CommittedRoots:
@@ -82,7 +82,7 @@ def list_committed_calls(
     root: Path, placements: Iterable[Placement | None], repository: Repository, commit: str, environ: Mapping[str, str]
 ) -> Iterator[ListedCall]:
     """Yield the calls that either client finds in a root and its local modules. Blocks, and never raises."""
-    from lockwarden.core.modules.model.reading import LIMITS, list_calls
+    from lockwarden.core.review.modules.model.reading import LIMITS, list_calls
 
     directory = COMMIT_ROOT / os.fsdecode(_to_git_path(root, repository))
     for placement in placements:

@@ -6,15 +6,15 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.git.changed_paths import FileChange, list_mainline_changes
-from lockwarden.core.git.executable import Git
-from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.sharing import compute_once_per_run
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_requirements
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements, merge_requirements
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.values import Client
 from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT
 from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots
+from lockwarden.core.workspace.git.changed_paths import FileChange, list_mainline_changes
+from lockwarden.core.workspace.git.executable import Git
+from lockwarden.core.workspace.git.repository import Repository
+from lockwarden.core.workspace.git.sharing import compute_once_per_run
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 _CONFIGURATION_FILES: Final = ("*.tf", "*.tofu", "*.tf.json", "*.tofu.json", "*.hcl")

@@ -6,20 +6,20 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.git.model import Commit, FileAtRevision
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.lockfile.read import client_named_in
-from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.changes.client_changes import check_client_change
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.registry_moves import find_registry_moves
 from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.terraform.lockfile.read import client_named_in
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.history import parse_base_lock_file
 from lockwarden.core.workspace.baseline.moved_roots import read_earlier_lock_file
+from lockwarden.core.workspace.git.model import Commit, FileAtRevision
 
 _SUBMODULE: Final = "submodule"
 UNREADABLE_FILE_CODES: Final = frozenset(

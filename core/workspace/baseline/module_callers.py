@@ -9,16 +9,16 @@ from itertools import islice
 from operator import attrgetter
 from typing import Final, NamedTuple
 
-from lockwarden.core.git.executable import Git
-from lockwarden.core.git.listing import list_commit_files
-from lockwarden.core.git.model import ObjectKind
-from lockwarden.core.git.objects import read_object
-from lockwarden.core.git.sharing import compute_once_per_run
-from lockwarden.core.tfconfig.parsing.files import parse_configuration
-from lockwarden.core.tfconfig.parsing.names import is_configuration, is_test
-from lockwarden.core.tfconfig.parsing.syntax import SourceFile, UnreadableProblem
-from lockwarden.core.tfconfig.requirements import build_module
+from lockwarden.core.terraform.configuration.parsing.files import parse_configuration
+from lockwarden.core.terraform.configuration.parsing.names import is_configuration, is_test
+from lockwarden.core.terraform.configuration.parsing.syntax import SourceFile, UnreadableProblem
+from lockwarden.core.terraform.configuration.requirements import build_module
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.git.executable import Git
+from lockwarden.core.workspace.git.listing import list_commit_files
+from lockwarden.core.workspace.git.model import ObjectKind
+from lockwarden.core.workspace.git.objects import read_object
+from lockwarden.core.workspace.git.sharing import compute_once_per_run
 
 _MAX_SEARCHED_FILES: Final = 500
 _MAX_FILE_BYTES: Final = 1024 * 1024

@@ -4,18 +4,18 @@ import os
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
-from lockwarden.core.git.listing import list_commit_files
-from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.trees import read_tree_file
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.lockfile.read import client_named_in
-from lockwarden.core.modules.model.sources import RegistryModuleSource, RemoteSource, parse_module_source
-from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules, RemoteCall
-from lockwarden.core.tfconfig.module_tree.module_files import ModuleCache
-from lockwarden.core.tfconfig.parsing.names import may_define_root
+from lockwarden.core.review.modules.model.sources import RegistryModuleSource, RemoteSource, parse_module_source
+from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules, RemoteCall
+from lockwarden.core.terraform.configuration.module_tree.module_files import ModuleCache
+from lockwarden.core.terraform.configuration.parsing.names import may_define_root
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.read import client_named_in
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError, ModuleSourceError
 from lockwarden.core.workspace.baseline.committed_configuration import read_committed_requirements
+from lockwarden.core.workspace.git.listing import list_commit_files
+from lockwarden.core.workspace.git.repository import Repository
+from lockwarden.core.workspace.git.trees import read_tree_file
 
 
 class BaseModuleCalls:

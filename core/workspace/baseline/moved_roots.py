@@ -7,20 +7,20 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
-from lockwarden.core.git.listing import list_commit_files
-from lockwarden.core.git.model import Commit, FileAtRevision, ObjectKind
-from lockwarden.core.git.objects import MAX_SMALL_BLOB_BYTES, compute_object_id, read_all_small_blobs
-from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.trees import list_tree_directory
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.root_moves import RootContent, match_moved_roots
 from lockwarden.core.system.project_files import read_project_file
-from lockwarden.core.tfconfig.parsing.names import may_define_root
+from lockwarden.core.terraform.configuration.parsing.names import may_define_root
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.core.values.errors import GitError, OwnFileError
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.history import parse_base_lock_file
+from lockwarden.core.workspace.git.listing import list_commit_files
+from lockwarden.core.workspace.git.model import Commit, FileAtRevision, ObjectKind
+from lockwarden.core.workspace.git.objects import MAX_SMALL_BLOB_BYTES, compute_object_id, read_all_small_blobs
+from lockwarden.core.workspace.git.repository import Repository
+from lockwarden.core.workspace.git.trees import list_tree_directory
 
 
 def read_earlier_lock_file(baseline: Baseline, commit: Commit, path: Path, data: bytes) -> FileAtRevision | None:

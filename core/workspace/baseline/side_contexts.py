@@ -4,11 +4,11 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from lockwarden.core.policy.model import Policy, Rule, SavedSources
 from lockwarden.core.review.changes.comparison import Comparison
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.side_rules import SideRules
+from lockwarden.core.trust.policy.model import Policy, Rule, SavedSources
 
 
 def combine_sides(

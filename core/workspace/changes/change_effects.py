@@ -1,7 +1,7 @@
 """Work out which configurations of one repository a change affects.
 
-Reading a configuration records the paths that it depends on (see `core/tfconfig/inputs/input_paths.py`). A
-configuration is *touched* if the change edits one of them, or if we cannot tell. `_is_touched` has those rules, and
+Reading a configuration records the paths that it depends on (see `core/terraform/configuration/inputs/input_paths.py`).
+A configuration is *touched* if the change edits one of them, or if we cannot tell. `_is_touched` has those rules, and
 `affects_directory` the ones that follow from them.
 
 A change to one root must not cost the time of parsing a thousand, so only the possible readers of a changed path are
@@ -15,17 +15,17 @@ from functools import cached_property
 from pathlib import Path
 from typing import Literal, NamedTuple
 
-from lockwarden.core.git.changes import ChangedPaths
-from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.trees import find_tree_file
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.tfconfig.evaluation.expressions import UNKNOWN_TEXT
-from lockwarden.core.tfconfig.parsing.names import TESTS, may_define_root
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.terraform.configuration.evaluation.expressions import UNKNOWN_TEXT
+from lockwarden.core.terraform.configuration.parsing.names import TESTS, may_define_root
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots, find_on_disk
 from lockwarden.core.workspace.changes.governing_files import GoverningFiles
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.git.changes import ChangedPaths
+from lockwarden.core.workspace.git.repository import Repository
+from lockwarden.core.workspace.git.trees import find_tree_file
 from lockwarden.core.workspace.layout.generated_inputs import GeneratedInputs
 from lockwarden.core.workspace.layout.unknown_inputs import UnknownInputs
 

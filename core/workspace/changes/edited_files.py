@@ -10,18 +10,18 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import APPROVALS_FILE
-from lockwarden.core.git.listing import list_commit_files
-from lockwarden.core.git.paths import to_git_path
-from lockwarden.core.policy.model import POLICY_FILE_NAME, DenyRule, TrustedKey
 from lockwarden.core.system.project_files import read_project_file
+from lockwarden.core.trust.approvals.model import APPROVALS_FILE
+from lockwarden.core.trust.policy.model import POLICY_FILE_NAME, DenyRule, TrustedKey
 from lockwarden.core.values.errors import GitError, OwnFileError
-from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.values.module_lock_path import MODULE_LOCK
+from lockwarden.core.values.text.line_ends import convert_crlf_to_lf
 from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.disk_tree import DiskTree
 from lockwarden.core.workspace.files.policy_files import skim_policy_text
+from lockwarden.core.workspace.git.listing import list_commit_files
+from lockwarden.core.workspace.git.paths import to_git_path
 
 MAX_FILE_BYTES: Final = 16 * 1024 * 1024
 

@@ -4,15 +4,15 @@ import os
 from functools import cache, cached_property
 from pathlib import Path
 
-from lockwarden.core.approvals.model import APPROVALS_FILE, SIGNATURE_FILES
-from lockwarden.core.git.changes import ChangedPaths
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.policy.model import POLICY_FILE_NAME
-from lockwarden.core.tfconfig.parsing.names import may_define_root
+from lockwarden.core.terraform.configuration.parsing.names import may_define_root
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.trust.approvals.model import APPROVALS_FILE, SIGNATURE_FILES
+from lockwarden.core.trust.policy.model import POLICY_FILE_NAME
 from lockwarden.core.values.module_lock_path import MODULE_LOCK
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.disk_tree import DiskTree
 from lockwarden.core.workspace.files.policy_files import list_policy_parts
+from lockwarden.core.workspace.git.changes import ChangedPaths
 
 
 class GoverningFiles:

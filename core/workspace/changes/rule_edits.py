@@ -6,9 +6,9 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.policy.comparison.policies import compare_policies
-from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.model.rule_comparison import RuleComparison, RuleEdit, compare_approvals
+from lockwarden.core.trust.policy.comparison.policies import compare_policies
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import ApprovalsError, GitError, PolicyError
 from lockwarden.core.workspace.context_finder import ContextFinder

@@ -6,13 +6,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.approvals.model import APPROVALS_FILE, SIGNATURE_FILES
-from lockwarden.core.git.listing import list_commit_files, list_tracked_files
-from lockwarden.core.git.model import ObjectKind
-from lockwarden.core.git.objects import read_object
-from lockwarden.core.git.repository import Repository
-from lockwarden.core.lockfile.names import is_searched_name
-from lockwarden.core.policy.model import POLICY_FILE_NAME
+from lockwarden.core.terraform.lockfile.names import is_searched_name
+from lockwarden.core.trust.approvals.model import APPROVALS_FILE, SIGNATURE_FILES
+from lockwarden.core.trust.policy.model import POLICY_FILE_NAME
 from lockwarden.core.values.errors import OwnFileError, UnknownRevisionError
 from lockwarden.core.values.module_lock_path import MODULE_LOCK
 from lockwarden.core.workspace.changes.edited_files import (
@@ -22,6 +18,10 @@ from lockwarden.core.workspace.changes.edited_files import (
     normalize_line_ends,
     read_from_disk,
 )
+from lockwarden.core.workspace.git.listing import list_commit_files, list_tracked_files
+from lockwarden.core.workspace.git.model import ObjectKind
+from lockwarden.core.workspace.git.objects import read_object
+from lockwarden.core.workspace.git.repository import Repository
 
 _RULE_FILES: Final = frozenset({APPROVALS_FILE, MODULE_LOCK, *SIGNATURE_FILES})
 

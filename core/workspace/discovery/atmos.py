@@ -5,12 +5,12 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from lockwarden.core.git.listing import list_commit_files
-from lockwarden.core.git.paths import resolve_parent
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.lockfile.names import is_atmos_lock_file_name
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.names import is_atmos_lock_file_name
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.git.listing import list_commit_files
+from lockwarden.core.workspace.git.paths import resolve_parent
 from lockwarden.core.workspace.layout.roots import RepositoryModel, resolve_path
 
 

@@ -13,29 +13,26 @@ from typing import TYPE_CHECKING, Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
-from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.reports.model.limits import shorten_source_line
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.review.changes.other_versions import index_locked_versions
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.system.lock_file_search import find_lookalike_lock_files
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
+from lockwarden.core.terraform.lockfile.summaries import LockFileSummary
 from lockwarden.core.values import Action, Client, ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import GitError, InputError, LockFileError, LockFileInvalidError
 from lockwarden.core.values.hints import suggest_fix, suggests
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import format_count
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
+from lockwarden.core.workspace.lock_file_search import find_lookalike_lock_files
 
 if TYPE_CHECKING:
-    from lockwarden.core.workspace.discovery.removed_lock_files import (  # Only needed with --base.
-        BaseFiles,
-        RemovedLockFile,
-    )
+    from lockwarden.core.workspace.discovery.removed_lock_files import BaseFiles, RemovedLockFile
 
 MAX_HASHES: Final = 40_000
 """Limit on distinct hashes per run. An entry without hashes counts as one. Large repositories have about 4,000."""

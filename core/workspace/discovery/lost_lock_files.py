@@ -4,16 +4,16 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.git.paths import resolve_parent
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.review.changes.model import BaseSide, SideRole
 from lockwarden.core.review.model.side_rules import relax_inherited
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.moved_roots import had_configuration, read_old_lock_file
 from lockwarden.core.workspace.baseline.removed_entries import check_removed_entries
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.git.paths import resolve_parent
 
 
 def is_locked_on_some_side(directory: Path, finder: ContextFinder) -> bool:

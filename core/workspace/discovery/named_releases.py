@@ -5,7 +5,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
 from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.errors import InputError, InvalidVersionError
 from lockwarden.core.workspace.context_finder import ContextFinder

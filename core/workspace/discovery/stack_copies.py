@@ -6,12 +6,12 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.git.model import IgnoreRule
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.watching import TOOL_DIRECTORIES
-from lockwarden.core.tfconfig.evaluation.expressions import UNKNOWN_TEXT
-from lockwarden.core.tfconfig.parsing.names import GENERATED_STACK_DIRECTORY
-from lockwarden.core.tfconfig.terragrunt_model.placements import PlacedUnit
+from lockwarden.core.terraform.configuration.evaluation.expressions import UNKNOWN_TEXT
+from lockwarden.core.terraform.configuration.parsing.names import GENERATED_STACK_DIRECTORY
+from lockwarden.core.terraform.configuration.terragrunt_model.placements import PlacedUnit
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.workspace.git.model import IgnoreRule
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 _CACHE_DIRECTORIES: Final = TOOL_DIRECTORIES - {GENERATED_STACK_DIRECTORY}

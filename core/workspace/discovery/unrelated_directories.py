@@ -12,15 +12,15 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.git.changes import ChangedPaths
-from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.survey import survey_directory
-from lockwarden.core.git.tracked_files import collect_directories
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.shared_reads import SharedReads
 from lockwarden.core.system.spelling import fold_name
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
+from lockwarden.core.workspace.git.changes import ChangedPaths
+from lockwarden.core.workspace.git.repository import Repository
+from lockwarden.core.workspace.git.survey import survey_directory
+from lockwarden.core.workspace.git.tracked_files import collect_directories
 from lockwarden.core.workspace.repositories import open_repositories
 
 _CONFIGURATION_SUFFIXES: Final = (b".hcl", b".tf", b".tofu", b".hcl.json", b".tf.json", b".tofu.json")

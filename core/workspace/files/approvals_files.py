@@ -8,8 +8,11 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.conflicts import find_records_conflict, find_signature_conflict
-from lockwarden.core.approvals.model import (
+from lockwarden.core.review.model.applied_rules import ContextFile
+from lockwarden.core.system.atomic_writing import describe_os_error
+from lockwarden.core.system.project_files import is_owned_by_other_user, save_project_file, walk_up
+from lockwarden.core.trust.approvals.conflicts import find_records_conflict, find_signature_conflict
+from lockwarden.core.trust.approvals.model import (
     APPROVALS_FILE,
     MAX_BYTES,
     NO_APPROVALS,
@@ -17,12 +20,9 @@ from lockwarden.core.approvals.model import (
     Approvals,
     DocumentVerdict,
 )
-from lockwarden.core.review.model.applied_rules import ContextFile
-from lockwarden.core.system.atomic_writing import describe_os_error
-from lockwarden.core.system.project_files import is_owned_by_other_user, save_project_file, walk_up
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import ApprovalsError, InputError, SaveError
-from lockwarden.core.values.line_ends import convert_crlf_to_lf
+from lockwarden.core.values.text.line_ends import convert_crlf_to_lf
 from lockwarden.core.workspace.files.disk_tree import DiskTree
 from lockwarden.core.workspace.files.rule_files import FileVersion, RuleFile, RuleTree, get_version
 
@@ -65,7 +65,7 @@ def load_approvals(
         return LoadedApprovals(path=path)
     if file.error is not None:
         return LoadedApprovals(path=path, file=file, error=file.error)
-    from lockwarden.core.approvals.read import read_approvals  # Rarely needed.
+    from lockwarden.core.trust.approvals.read import read_approvals  # Rarely needed.
 
     if label is not None:
         file = label(file)

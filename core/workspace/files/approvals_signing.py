@@ -6,15 +6,12 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.approvals.model import APPROVALS_FILE, MAX_BYTES, SIGNATURE_FILES, Approvals
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.serial import set_serial
-from lockwarden.core.git.identity import read_git_identity, read_ssh_signing_key
-from lockwarden.core.git.repository import Repository, find_repository
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.signatures.ssh_signing import sign
-from lockwarden.core.signing.ssh.ssh_signature import NAMESPACE, SshSignature
+from lockwarden.core.authentication.ssh.ssh_signature import NAMESPACE, SshSignature
 from lockwarden.core.system.project_files import read_project_file
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.trust.approvals.model import APPROVALS_FILE, MAX_BYTES, SIGNATURE_FILES, Approvals
+from lockwarden.core.trust.approvals.read import read_approvals
+from lockwarden.core.trust.approvals.serial import set_serial
 from lockwarden.core.values.errors import ApprovalsError, GitError, InputError, UnknownRevisionError
 from lockwarden.core.workspace.files.approvals_files import (
     MAX_SIGNATURE_BYTES,
@@ -23,6 +20,9 @@ from lockwarden.core.workspace.files.approvals_files import (
     save_approvals,
     save_signature,
 )
+from lockwarden.core.workspace.files.ssh_signing import sign
+from lockwarden.core.workspace.git.identity import read_git_identity, read_ssh_signing_key
+from lockwarden.core.workspace.git.repository import Repository, find_repository
 
 _MAX_AUTOMATIC_SERIAL: Final = 1_000_000_000
 """Normal signing never reaches this. Higher numbers require `--serial`."""

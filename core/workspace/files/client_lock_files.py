@@ -8,16 +8,16 @@ from functools import cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from lockwarden.core.git.paths import find_git_root
-from lockwarden.core.lockfile.migration import apply_opentofu_migration, undo_opentofu_migration
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.lockfile.read import client_named_in, parse_lock_file
-from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.terraform.lockfile.migration import apply_opentofu_migration, undo_opentofu_migration
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.terraform.lockfile.read import client_named_in, parse_lock_file
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_path
+from lockwarden.core.workspace.git.paths import find_git_root
 
 if TYPE_CHECKING:
-    from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+    from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements
 
 
 def read_for_client(path: Path, second_reader: SecondReader, *, client: Client | None = None) -> LockFile:
@@ -68,7 +68,7 @@ class _LazyRequirements:
 
 
 def _read_requirements_beside(lock_file: LockFile) -> ConfigurationRequirements:
-    from lockwarden.core.system.configuration_files import read_requirements_from_disk  # Rarely needed.
+    from lockwarden.core.workspace.files.configuration_files import read_requirements_from_disk  # Rarely needed.
 
     directory = Path(os.path.realpath(Path(lock_file.path).parent))
     within = find_git_root(directory / "any") or directory

@@ -8,13 +8,13 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.git.executable import Git
-from lockwarden.core.git.paths import trace_path
-from lockwarden.core.git.trees import list_files_above, read_regular_file, read_tree_file
-from lockwarden.core.policy.model import POLICY_FILE_NAME
+from lockwarden.core.trust.policy.model import POLICY_FILE_NAME
 from lockwarden.core.values.errors import GitError, InputError
 from lockwarden.core.workspace.files.disk_tree import read_named_from_disk
 from lockwarden.core.workspace.files.rule_files import Origin, RuleFile
+from lockwarden.core.workspace.git.executable import Git
+from lockwarden.core.workspace.git.paths import trace_path
+from lockwarden.core.workspace.git.trees import list_files_above, read_regular_file, read_tree_file
 
 _UNREADABLE_CODES: Final = frozenset({"not-a-file", "too-large"})
 """With these codes Git works, and the committed file is at fault."""

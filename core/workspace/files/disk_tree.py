@@ -7,13 +7,13 @@ from pathlib import Path
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.approvals.model import APPROVALS_FILE
-from lockwarden.core.git.paths import trace_path
-from lockwarden.core.policy.model import MAX_BYTES, POLICY_FILE_NAME
 from lockwarden.core.system.project_files import is_owned_by_other_user, read_project_file, walk_up
+from lockwarden.core.trust.approvals.model import APPROVALS_FILE
+from lockwarden.core.trust.policy.model import MAX_BYTES, POLICY_FILE_NAME
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import InputError, OwnFileError, PolicyError
 from lockwarden.core.workspace.files.rule_files import MAX_NAMED_BYTES, Origin, RuleFile
+from lockwarden.core.workspace.git.paths import trace_path
 
 _LINKED_DIRECTORY = Diagnostic(
     line=0,

@@ -5,12 +5,12 @@ from datetime import datetime
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals, DocumentVerdict
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.policy.model import Policy, combine_policies
+from lockwarden.core.authentication.keys.schemes import EvidenceState
 from lockwarden.core.review.model.applied_rules import ContextFile
+from lockwarden.core.trust.approvals.model import Approvals, DocumentVerdict
+from lockwarden.core.trust.policy.model import Policy, combine_policies
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.signature_schemes import EvidenceState
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.workspace.files.approvals_files import LoadedApprovals
 
 _Verdicts = list[tuple[Policy, DocumentVerdict]]
@@ -46,7 +46,7 @@ def _report_signature(
     loaded: LoadedApprovals, common: DocumentVerdict, policy: Policy, now: datetime
 ) -> tuple[DocumentVerdict, tuple[Problem, ...]]:
     """Return the verdict to show, and what each policy alone would report."""
-    from lockwarden.core.approvals.signature_problems import report_approval_signature
+    from lockwarden.core.trust.approvals.signature_problems import report_approval_signature
 
     # The common verdict is a single rejection, so a policy that lacks the key could hide another one's reason.
     verdicts = _verify_for_each_layer(loaded, policy, now)
@@ -92,7 +92,7 @@ def enforce_signed_approvals(
     ignored = len(approvals.records) - len(signed)
     if not ignored:
         return approvals, []  # With a copy, each root would build its own index of the records.
-    from lockwarden.core.approvals.signature_problems import report_unsigned_approvals
+    from lockwarden.core.trust.approvals.signature_problems import report_unsigned_approvals
 
     return replace(approvals, records=signed), [report_unsigned_approvals(approvals, ignored, policy)]
 
@@ -103,6 +103,6 @@ def evaluate_optional_signature(
     """Evaluate the signature if there is one, importing the verification code lazily."""
     if signature is None:
         return approvals, None
-    from lockwarden.core.approvals.signed_approvals import verify_approvals_signature
+    from lockwarden.core.trust.approvals.signed_approvals import verify_approvals_signature
 
     return verify_approvals_signature(approvals, signature, policy, now)

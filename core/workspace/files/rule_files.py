@@ -14,7 +14,7 @@ from msgspec import Struct
 
 from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.values.errors import InputError, OwnFileError
-from lockwarden.core.values.line_ends import convert_crlf_to_lf
+from lockwarden.core.values.text.line_ends import convert_crlf_to_lf
 
 MAX_NAMED_BYTES: Final = 1024 * 1024
 """The size limit of a file that a policy names. Sigstore's public trusted root is about 7 kB."""

@@ -2,9 +2,9 @@
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.model.applied_rules import ContextFile
+from lockwarden.core.trust.policy.model import Policy
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.workspace.files.approvals_files import LoadedApprovals
 from lockwarden.core.workspace.files.rule_files import FileVersion, RuleFile, get_version
 

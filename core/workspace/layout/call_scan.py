@@ -5,10 +5,10 @@ import re
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.system.watching import note_directory, note_file
-from lockwarden.core.tfconfig.parsing.names import TESTS
+from lockwarden.core.terraform.configuration.parsing.names import TESTS
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 
 _SOURCE: Final = re.compile(
     rb'source(?<!resource)\b(?!\s*=\s*"[A-Za-z0-9][^"$%]*+")(?:\s*=\s*"(\.\.?/[\w./-]*)"[ \t]*[\r\n}#])?'

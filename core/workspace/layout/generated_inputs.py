@@ -9,10 +9,10 @@ from collections.abc import Mapping
 from functools import cached_property
 from pathlib import Path
 
-from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.system.watching import TOOL_DIRECTORIES
-from lockwarden.core.tfconfig.inputs.input_paths import InputPaths
-from lockwarden.core.tfconfig.parsing.names import is_configuration
+from lockwarden.core.terraform.configuration.inputs.input_paths import InputPaths
+from lockwarden.core.terraform.configuration.parsing.names import is_configuration
+from lockwarden.core.workspace.git.changes import ChangedPaths
 
 
 class GeneratedInputs:

@@ -11,12 +11,12 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from lockwarden.core.git.paths import find_git_root
-from lockwarden.core.tfconfig.parsing.names import DEFAULT_DATA_DIRECTORY, is_configuration
+from lockwarden.core.terraform.configuration.parsing.names import DEFAULT_DATA_DIRECTORY, is_configuration
 from lockwarden.core.values.errors import GitError, ToolError
+from lockwarden.core.workspace.git.paths import find_git_root
 
 if TYPE_CHECKING:
-    from lockwarden.core.git.tracked_files import TrackedFiles
+    from lockwarden.core.workspace.git.tracked_files import TrackedFiles
 
 
 class IgnoredFiles:
@@ -82,8 +82,8 @@ class IgnoredFiles:
             return False
 
     def _open(self, repository: Path) -> TrackedFiles:
-        from lockwarden.core.git.repository import open_repository  # Only needed inside a repository.
-        from lockwarden.core.git.tracked_files import TrackedFiles
+        from lockwarden.core.workspace.git.repository import open_repository  # Only needed inside a repository.
+        from lockwarden.core.workspace.git.tracked_files import TrackedFiles
 
         if repository not in self._indexes:
             self._indexes[repository] = TrackedFiles(open_repository(repository, self._environ))

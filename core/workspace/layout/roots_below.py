@@ -3,7 +3,7 @@
 from collections.abc import Callable, Collection, Iterable
 from pathlib import Path
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.workspace.layout.configuration_index import Directory
 from lockwarden.core.workspace.layout.roots import LIBRARY_DIRECTORIES, RepositoryModel
 

@@ -3,8 +3,8 @@
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from lockwarden.core.tfconfig.parsing.names import is_configuration
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.terraform.configuration.parsing.names import is_configuration
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements
 
 
 def list_possible_templates(

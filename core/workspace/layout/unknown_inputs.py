@@ -11,17 +11,17 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from lockwarden.core.approvals.model import APPROVALS_FILE
-from lockwarden.core.git.changes import ChangedPaths
-from lockwarden.core.lockfile.names import is_lock_file_name
-from lockwarden.core.policy.model import POLICY_FILE_NAME
 from lockwarden.core.system.on_demand import demand
 from lockwarden.core.system.safe_open import read_regular_file
-from lockwarden.core.tfconfig.inputs.input_paths import InputPaths
-from lockwarden.core.tfconfig.inputs.unknown_paths import FILE_CALL, PathPattern, UnknownPath
-from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
-from lockwarden.core.tfconfig.parsing.names import UNIT_FILE, is_configuration
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.terraform.configuration.inputs.input_paths import InputPaths
+from lockwarden.core.terraform.configuration.inputs.unknown_paths import FILE_CALL, PathPattern, UnknownPath
+from lockwarden.core.terraform.configuration.parsing.files import ConfigurationLimits
+from lockwarden.core.terraform.configuration.parsing.names import UNIT_FILE, is_configuration
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements
+from lockwarden.core.terraform.lockfile.names import is_lock_file_name
+from lockwarden.core.trust.approvals.model import APPROVALS_FILE
+from lockwarden.core.trust.policy.model import POLICY_FILE_NAME
+from lockwarden.core.workspace.git.changes import ChangedPaths
 from lockwarden.core.workspace.layout.generated_inputs import GeneratedInputs
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 

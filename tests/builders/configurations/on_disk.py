@@ -2,11 +2,11 @@
 
 from pathlib import Path
 
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
-from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.unknowns.unknown_constraints import UnknownCause
+from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements
+from lockwarden.core.terraform.configuration.unknowns.unknown_constraints import UnknownCause
 from lockwarden.core.values.clients import Client
+from lockwarden.core.workspace.files.configuration_files import read_requirements_from_disk
 
 UNIT = "live/app/terragrunt.hcl"
 MAIN = "live/app/main.tf"

@@ -3,9 +3,9 @@
 from pathlib import Path
 
 from builders.configurations.on_disk import write_files
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
-from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules, RemoteCall
+from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules, RemoteCall
 from lockwarden.core.values.clients import Client
+from lockwarden.core.workspace.files.configuration_files import read_requirements_from_disk
 
 SOURCE = "acme/net/cloud"
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from builders.configurations.on_disk import write_files
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 

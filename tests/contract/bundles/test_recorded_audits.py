@@ -22,18 +22,18 @@ from msgspec.structs import replace
 from servers.golden import GoldenWorld
 
 from lockwarden.cli.interactive.demo import build_demo_options, build_demo_runtime
+from lockwarden.core.audit.bundles.archive import read_bundle
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.bundles.archive import read_bundle
-from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
-from lockwarden.core.policy.model import OtherKey, Policy, Rule
+from lockwarden.core.authentication.evidence.source_answers import DIRECT, SourceKind
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.policy.model import OtherKey, Policy, Rule
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.signature_schemes import SignatureScheme
 from lockwarden.core.workspace.discovery.lock_files import load_lock_file
 from lockwarden.demo.builder import DemoWorld
 from lockwarden.demo.keys import KeyMaker

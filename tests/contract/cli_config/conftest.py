@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.values.platforms import Platform
 
 

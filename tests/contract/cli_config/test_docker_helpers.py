@@ -6,13 +6,13 @@ from typing import Protocol
 
 import pytest
 
-from lockwarden.core.cli_config.credentials.docker_helpers import find_docker_helper
-from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits
-from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore
-from lockwarden.core.cli_config.credentials.stores import create_oci_credential_store
-from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
-from lockwarden.core.cli_config.parser.settings import BasicCredential
+from lockwarden.core.sources.cli_config.credentials.docker_helpers import find_docker_helper
+from lockwarden.core.sources.cli_config.credentials.helper_programs import HelperLimits
+from lockwarden.core.sources.cli_config.credentials.oci_credentials import OciCredentialStore
+from lockwarden.core.sources.cli_config.credentials.stores import create_oci_credential_store
+from lockwarden.core.sources.cli_config.loading import load_cli_config
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.parser.settings import BasicCredential
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
 LIMITS = HelperLimits(seconds=60, output_bytes=1000)

@@ -9,7 +9,7 @@ from typing import Protocol
 
 import pytest
 
-from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits, run_helper
+from lockwarden.core.sources.cli_config.credentials.helper_programs import HelperLimits, run_helper
 from lockwarden.core.values.errors import NoAnswerError, Stage
 
 WATCHED = 'exec 3> "$NOTES/alive"'

@@ -6,11 +6,11 @@ from typing import Protocol
 
 import pytest
 
-from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits
-from lockwarden.core.cli_config.credentials.stores import create_token_store, find_helper
-from lockwarden.core.cli_config.credentials.tokens import TokenStore
-from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.credentials.helper_programs import HelperLimits
+from lockwarden.core.sources.cli_config.credentials.stores import create_token_store, find_helper
+from lockwarden.core.sources.cli_config.credentials.tokens import TokenStore
+from lockwarden.core.sources.cli_config.loading import load_cli_config
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.values.errors import NoAnswerError
 
 LIMITS = HelperLimits(seconds=60, output_bytes=1000)

@@ -8,9 +8,9 @@ import pytest
 from servers.https import HttpsServer
 from servers.terraform import Workspace
 
-from lockwarden.core.cli_config.credentials.stores import create_token_store
-from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.credentials.stores import create_token_store
+from lockwarden.core.sources.cli_config.loading import load_cli_config
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.values.errors import NoAnswerError
 from lockwarden.core.values.platforms import Platform
 

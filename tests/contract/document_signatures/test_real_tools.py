@@ -9,11 +9,11 @@ import pytest
 from builders.document_signing import NAMESPACE, Minisigner, Signer, all_signers, ed25519, security_key
 from tiers import report_missing_tool
 
-from lockwarden.core.signing.ssh.allowed_signers import read_allowed_signers
-from lockwarden.core.signing.ssh.minisign import read_minisign_key, read_minisign_signature
-from lockwarden.core.signing.ssh.ssh_keys import parse_ssh_key
-from lockwarden.core.signing.ssh.ssh_signature import read_ssh_signature
-from lockwarden.core.signing.ssh.verification import is_good_minisign, is_good_ssh
+from lockwarden.core.authentication.ssh.allowed_signers import read_allowed_signers
+from lockwarden.core.authentication.ssh.minisign import read_minisign_key, read_minisign_signature
+from lockwarden.core.authentication.ssh.ssh_keys import parse_ssh_key
+from lockwarden.core.authentication.ssh.ssh_signature import read_ssh_signature
+from lockwarden.core.authentication.ssh.verification import is_good_minisign, is_good_ssh
 
 DOCUMENT = b'approval "registry.example.test/acme/widget" {}\n'
 

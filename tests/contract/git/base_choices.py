@@ -1,7 +1,7 @@
 """A server with several branches, its clones, and the base that is chosen in them."""
 
-from lockwarden.core.git.automatic_base import choose_base, find_automatic_base
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.workspace.git.automatic_base import choose_base, find_automatic_base
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 MAIN = "refs/remotes/origin/main"
 

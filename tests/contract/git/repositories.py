@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from lockwarden.core.git.model import GitLimits
-from lockwarden.core.git.repository import Repository, find_repository
+from lockwarden.core.workspace.git.model import GitLimits
+from lockwarden.core.workspace.git.repository import Repository, find_repository
 
 LOCK = ".terraform.lock.hcl"
 PATH = "/usr/local/bin:/usr/bin:/bin"

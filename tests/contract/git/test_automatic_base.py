@@ -6,9 +6,9 @@ from dataclasses import replace
 import pytest
 from contract.git.base_choices import MAIN, build_server, choose, clone, edit, find
 
-from lockwarden.core.git.automatic_base import list_reviewed_branches
-from lockwarden.core.git.branches import list_long_lived_branches
-from lockwarden.core.git.model import BaseKind
+from lockwarden.core.workspace.git.automatic_base import list_reviewed_branches
+from lockwarden.core.workspace.git.branches import list_long_lived_branches
+from lockwarden.core.workspace.git.model import BaseKind
 
 
 @pytest.fixture

@@ -11,11 +11,11 @@ from builders.reading import SECOND_READER
 from contract.git.hostile import set_trap
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
-from lockwarden.core.git.clones import open_clone
-from lockwarden.core.organisation.committed_context import OrganisationPolicy
-from lockwarden.core.organisation.committed_lock_files import CommittedState, LockFileReader, StateReader
-from lockwarden.core.organisation.repositories import find_repositories
+from lockwarden.core.extras.organisation.committed_context import OrganisationPolicy
+from lockwarden.core.extras.organisation.committed_lock_files import CommittedState, LockFileReader, StateReader
+from lockwarden.core.extras.organisation.repositories import find_repositories
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.git.clones import open_clone
 
 HEADER = '# This file is maintained automatically by "tofu init".\n'
 OLD = "registry.terraform.io/hashicorp/null"

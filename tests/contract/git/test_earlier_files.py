@@ -3,8 +3,8 @@
 import pytest
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
-from lockwarden.core.git import mainline
-from lockwarden.core.git.model import GitLimits
+from lockwarden.core.workspace.git import mainline
+from lockwarden.core.workspace.git.model import GitLimits
 
 
 def contents(work: WorkTree, start: str = "HEAD", limits: GitLimits | None = None) -> list[bytes]:

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
-from lockwarden.core.git.model import GitLimits
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.git.model import GitLimits
 
 UNUSUAL_NAMES = [
     "with space and\ttab",

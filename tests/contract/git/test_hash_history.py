@@ -6,9 +6,9 @@ from unittest.mock import patch
 import pytest
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
-from lockwarden.core.git import executable
 from lockwarden.core.values import Hash, ProviderAddress
 from lockwarden.core.workspace import hash_history
+from lockwarden.core.workspace.git import executable
 from lockwarden.core.workspace.hash_history import LockedHashAt, find_hash_commits
 
 WIDGET = ProviderAddress.parse("registry.opentofu.org/acme/widget")

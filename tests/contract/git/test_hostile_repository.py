@@ -8,11 +8,11 @@ import pytest
 from contract.git.hostile import HOOKS, Trap, set_trap
 from contract.git.repositories import LOCK, Home, lock_text
 
-from lockwarden.core.git import executable as program
-from lockwarden.core.git.identity import read_git_identity
-from lockwarden.core.git.repository import Repository, find_repository
-from lockwarden.core.git.trees import list_files_above
 from lockwarden.core.values.errors import GitError, UnknownRevisionError
+from lockwarden.core.workspace.git import executable as program
+from lockwarden.core.workspace.git.identity import read_git_identity
+from lockwarden.core.workspace.git.repository import Repository, find_repository
+from lockwarden.core.workspace.git.trees import list_files_above
 
 SSH = "ssh://git@remote.test/repo.git"
 RUN_BY_PLAIN_GIT = frozenset(

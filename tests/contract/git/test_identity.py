@@ -4,7 +4,7 @@ from pathlib import Path
 
 from contract.git.repositories import Home, WorkTree
 
-from lockwarden.core.git.identity import read_git_identity
+from lockwarden.core.workspace.git.identity import read_git_identity
 
 
 def test_identity_matches_commit_author(home: Home, work: WorkTree) -> None:

@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 from contract.git.repositories import Home, WorkTree
 
-from lockwarden.core.git import spelling as git_spelling
-from lockwarden.core.git.changes import ChangedPaths
-from lockwarden.core.git.sharing import share_git_results
-from lockwarden.core.git.survey import DirectoryListing, survey_directory
 from lockwarden.core.system.spelling import fold_name
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.git import spelling as git_spelling
+from lockwarden.core.workspace.git.changes import ChangedPaths
+from lockwarden.core.workspace.git.sharing import share_git_results
+from lockwarden.core.workspace.git.survey import DirectoryListing, survey_directory
 
 DIRECTORIES = ("a", "A", "é", "two words", ":(top)", "[a]*", ".hidden", "build", "node_modules")
 FILES = ("main.tf", "generated.tf", "debug.log", "keep.log", "line\nbreak", ".DS_Store")

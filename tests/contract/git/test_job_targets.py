@@ -8,9 +8,9 @@ import subprocess
 import pytest
 from contract.git.base_choices import MAIN, build_server, choose, clone, edit
 
-from lockwarden.core.git.automatic_base import find_automatic_base
-from lockwarden.core.git.model import BaseKind
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.workspace.git.automatic_base import find_automatic_base
+from lockwarden.core.workspace.git.model import BaseKind
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 
 @pytest.fixture

@@ -7,9 +7,9 @@ import pytest
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 from contract.signatures.gpg_keyring import find_leaked_processes
 
-from lockwarden.core.git.model import GitLimits
-from lockwarden.core.git.repository import find_repository
 from lockwarden.core.values.errors import GitError, ToolError
+from lockwarden.core.workspace.git.model import GitLimits
+from lockwarden.core.workspace.git.repository import find_repository
 
 HANG = f"sleep 8765.{os.getpid()}"
 """A command line that is unique to this test process."""

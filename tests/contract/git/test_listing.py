@@ -2,10 +2,10 @@
 
 from contract.git.repositories import LOCK, Home, lock_text
 
-from lockwarden.core.git.listing import ListedFile, list_commit_files, list_tracked_files
-from lockwarden.core.git.model import ObjectKind
-from lockwarden.core.git.repository import find_repository
-from lockwarden.core.git.trees import list_tree_directory
+from lockwarden.core.workspace.git.listing import ListedFile, list_commit_files, list_tracked_files
+from lockwarden.core.workspace.git.model import ObjectKind
+from lockwarden.core.workspace.git.repository import find_repository
+from lockwarden.core.workspace.git.trees import list_tree_directory
 
 
 def is_lock_file(path: bytes) -> bool:

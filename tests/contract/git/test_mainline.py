@@ -3,7 +3,7 @@
 import pytest
 from contract.git.repositories import LOCK, WorkTree, lock_text
 
-from lockwarden.core.git.repository import Repository
+from lockwarden.core.workspace.git.repository import Repository
 
 TEN_HASHES = tuple(f"zh:{number:064x}" for number in range(10))
 
@@ -100,7 +100,7 @@ def test_each_file_is_looked_up_once(work: WorkTree, monkeypatch: pytest.MonkeyP
 
 
 def test_commit_limit_applies(work: WorkTree, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("lockwarden.core.git.mainline.MAX_MAINLINE_COMMITS", 2)
+    monkeypatch.setattr("lockwarden.core.workspace.git.mainline.MAX_MAINLINE_COMMITS", 2)
     for number in range(4):
         commit_lock_file(work, LOCK, f"h1:{number}", subject=f"Lock {number}")
     assert [subject for subject, _ in list_versions(work)] == ["Lock 3", "Lock 2"]

@@ -6,8 +6,8 @@ import random
 import pytest
 from contract.git.repositories import WorkTree
 
-from lockwarden.core.git.sharing import share_git_results
 from lockwarden.core.workspace.baseline.module_callers import find_module_caller
+from lockwarden.core.workspace.git.sharing import share_git_results
 
 NAMES = ("a", "a-b", "a.b", "a0", "b", "é")
 """A hyphen and a dot sort before a slash, and a digit after it."""

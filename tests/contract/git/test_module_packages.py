@@ -8,14 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.git.process import build_process_limits
-from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS
-from lockwarden.core.module_audit.fetch.git_packages import GitPackages
-from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
-from lockwarden.core.module_audit.fetch.git_settings import UserGit
-from lockwarden.core.module_audit.fetch.trees import read_package_tree
-from lockwarden.core.modules.model.resolution import GitRepository, Unresolved
+from lockwarden.core.audit.modules.fetch.git_packages import GitPackages
+from lockwarden.core.audit.modules.fetch.git_remotes import GitRemotes
+from lockwarden.core.audit.modules.fetch.git_settings import UserGit
+from lockwarden.core.audit.packages.directory_trees import read_package_tree
+from lockwarden.core.review.modules.model.resolution import GitRepository, Unresolved
 from lockwarden.core.values.errors import ArchiveError
+from lockwarden.core.workspace.git.process import build_process_limits
+from lockwarden.core.workspace.git.untrusted_paths import NO_UNTRUSTED_PATHS
 
 _SSH = '#!/bin/sh\nfor last; do :; done\nexec sh -c "$last"\n'
 """A fake `ssh` that runs the remote command locally."""

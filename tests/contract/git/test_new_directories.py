@@ -3,7 +3,7 @@
 import pytest
 from contract.git.repositories import WorkTree
 
-from lockwarden.core.git.changes import ChangedPaths
+from lockwarden.core.workspace.git.changes import ChangedPaths
 
 
 def is_touched(work: WorkTree, name: str, *, counts_new_directories: bool) -> bool:

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
-from lockwarden.core.git.object_reader import MAX_RUNNING_READERS
-from lockwarden.core.git.objects import read_object, read_object_sizes, resolve_commit_id, resolve_object_id
-from lockwarden.core.git.repository import Repository, find_repository
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.git.object_reader import MAX_RUNNING_READERS
+from lockwarden.core.workspace.git.objects import read_object, read_object_sizes, resolve_commit_id, resolve_object_id
+from lockwarden.core.workspace.git.repository import Repository, find_repository
 
 
 def open_repository(work: WorkTree) -> Repository:

@@ -5,13 +5,13 @@ from pathlib import Path
 import pytest
 from contract.git.repositories import Home, WorkTree
 
-from lockwarden.core.git.model import ObjectKind
-from lockwarden.core.git.paths import trace_path
-from lockwarden.core.git.trees import list_files_above
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.files.commit_tree import CommitTree
 from lockwarden.core.workspace.files.policy_files import find_policies
 from lockwarden.core.workspace.files.rule_files import Origin, RuleFile
+from lockwarden.core.workspace.git.model import ObjectKind
+from lockwarden.core.workspace.git.paths import trace_path
+from lockwarden.core.workspace.git.trees import list_files_above
 
 RULES = ".lockwarden.hcl"
 

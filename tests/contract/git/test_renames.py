@@ -5,8 +5,8 @@ import shutil
 import pytest
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
-from lockwarden.core.git.model import FileAtRevision, GitLimits
-from lockwarden.core.git.renames import compute_similarity
+from lockwarden.core.workspace.git.model import FileAtRevision, GitLimits
+from lockwarden.core.workspace.git.renames import compute_similarity
 
 TEN_HASHES = tuple(f"zh:{number:064x}" for number in range(10))
 

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
-from lockwarden.core.git.executable import Git
-from lockwarden.core.git.paths import get_repository_paths
-from lockwarden.core.git.repository import Repository, find_repository
 from lockwarden.core.values.errors import GitError, ToolError
+from lockwarden.core.workspace.git.executable import Git
+from lockwarden.core.workspace.git.paths import get_repository_paths
+from lockwarden.core.workspace.git.repository import Repository, find_repository
 
 
 def get_relative_path(repository: Repository, path: Path) -> str:
@@ -233,7 +233,7 @@ def test_pre_commit_hook_reads_head_and_working_tree(work: WorkTree, options: tu
     script = work.folder / ".git" / "probe.py"
     script.write_text(
         "import json, os, pathlib\n"
-        "from lockwarden.core.git.repository import find_repository\n"
+        "from lockwarden.core.workspace.git.repository import find_repository\n"
         f"path = pathlib.Path('live/../{LOCK}')\n"
         "repository = find_repository(path, os.environ)\n"
         "before = repository.read_file(repository.resolve('HEAD'), path, current_data=path.read_bytes())\n"

@@ -4,11 +4,11 @@ import shutil
 
 from contract.git.repositories import Home, WorkTree
 
-from lockwarden.core.git.listing import list_tracked_paths
-from lockwarden.core.git.repository import Repository, open_repository
-from lockwarden.core.git.sharing import MAX_SHARED_REPOSITORIES, share_git_results
 from lockwarden.core.values import Client
 from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots
+from lockwarden.core.workspace.git.listing import list_tracked_paths
+from lockwarden.core.workspace.git.repository import Repository, open_repository
+from lockwarden.core.workspace.git.sharing import MAX_SHARED_REPOSITORIES, share_git_results
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 

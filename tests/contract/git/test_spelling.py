@@ -6,9 +6,9 @@ import unicodedata
 import pytest
 from contract.git.repositories import LOCK, WorkTree, lock_text
 
-from lockwarden.core.git import spelling as git_spelling
 from lockwarden.core.system import spelling as disk_spelling
 from lockwarden.core.system.spelling import fold_name, spell_as_on_disk
+from lockwarden.core.workspace.git import spelling as git_spelling
 
 DECOMPOSED = unicodedata.normalize("NFD", "zürich")
 

@@ -5,8 +5,8 @@ import os
 import pytest
 from contract.git.repositories import LOCK, WorkTree, lock_text
 
-from lockwarden.core.git.model import GitLimits
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.git.model import GitLimits
 
 
 def link(work: WorkTree, target: str, path: str = LOCK) -> None:

@@ -6,7 +6,7 @@ import pytest
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
 from lockwarden.core.commands.branch_review.listing import list_open_branches
-from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 from lockwarden.core.values.errors import InputError
 
 HASH = "zh:" + "a" * 64

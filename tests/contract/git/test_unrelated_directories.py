@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 from contract.git.repositories import Home, WorkTree
 
-from lockwarden.core.system.lock_file_search import walk_lock_files
 from lockwarden.core.system.shared_reads import SharedReads
-from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
-from lockwarden.core.tfconfig.parsing.names import STACK_SUFFIXES, TERRAGRUNT_FILES
+from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules
+from lockwarden.core.terraform.configuration.parsing.names import STACK_SUFFIXES, TERRAGRUNT_FILES
 from lockwarden.core.workspace.discovery.unrelated_directories import skip_unrelated_directories
 from lockwarden.core.workspace.layout.configuration_index import find_configurations
 from lockwarden.core.workspace.layout.file_trees import WorkingTree
+from lockwarden.core.workspace.lock_file_search import walk_lock_files
 
 NAMES = (
     *("main.tf", "a.tofu", "a.tf.json", "a.tofu.json", "generated.tf"),

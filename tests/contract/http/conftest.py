@@ -10,8 +10,8 @@ from contract.http_world import Run, World
 from msgspec.structs import replace
 from servers.authority import Authority
 
-from lockwarden.core.http.host_tokens import CredentialsLookup, find_no_credentials
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.http.host_tokens import CredentialsLookup, find_no_credentials
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 
 
 @pytest.fixture

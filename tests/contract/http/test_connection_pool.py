@@ -7,8 +7,8 @@ import httpx
 import pytest
 from contract.faulty_server import End, Reply, faulty_server
 
-from lockwarden.core.http.transport import connections
-from lockwarden.core.http.transport.connections import PooledTransport
+from lockwarden.core.sources.http.transport import connections
+from lockwarden.core.sources.http.transport.connections import PooledTransport
 
 FIRST, SECOND = Reply(body=b"first"), Reply(body=b"second")
 

@@ -14,9 +14,9 @@ from contract.faulty_server import End, Reply
 from contract.http_world import OK, Run, World
 from servers.authority import Authority
 
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.documents import HttpDocument
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 
 

@@ -13,10 +13,10 @@ from servers.authority import Authority
 from servers.https import HttpsServer
 from servers.proxy import Proxy
 
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.http.transport.tls import create_tls_context
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.documents import HttpDocument
+from lockwarden.core.sources.http.transport.settings import HttpSettings
+from lockwarden.core.sources.http.transport.tls import create_tls_context
 from lockwarden.core.values.errors import InputError, NoAnswerError, Stage
 
 DISCOVERY = "https://example.test/.well-known/terraform.json"

@@ -16,10 +16,10 @@ from builders.zips import Entry, Zip, plain
 from contract.faulty_server import End, Reply
 from contract.http_world import Run, World
 
-from lockwarden.core.cache.local_packages import StoredPackage
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import BytesArrived, RequestEnded, RequestSent
-from lockwarden.core.http.downloads import download
+from lockwarden.core.authentication.evidence.events import BytesArrived, RequestEnded, RequestSent
+from lockwarden.core.sources.cache.local_packages import StoredPackage
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.downloads import download
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.hashes import Hash, zh_of_digest
 

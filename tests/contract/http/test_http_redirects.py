@@ -11,8 +11,8 @@ from contract.faulty_server import End, FaultyServer, Reply, faulty_server
 from contract.http_world import OK, Run, World
 from servers.authority import Authority
 
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
 
 TOKEN = "s3cret"

@@ -22,9 +22,9 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.transport.errors import describe_handshake_error
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.transport.errors import describe_handshake_error
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 
 FAR_PAST = datetime(2020, 1, 1, tzinfo=UTC)

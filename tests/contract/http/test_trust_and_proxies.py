@@ -15,9 +15,9 @@ from contract.http_world import JSON
 from servers.https import HttpsServer, run_server
 from servers.proxy import Proxy, run_proxy
 
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.http.transport.tls import create_tls_context
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.transport.settings import HttpSettings
+from lockwarden.core.sources.http.transport.tls import create_tls_context
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 from lockwarden.demo.world import Response
 

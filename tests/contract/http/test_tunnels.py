@@ -16,11 +16,11 @@ from servers.in_process import skip_retry_delays
 from servers.proxy import LOST_HANDSHAKE, run_proxy
 from servers.socks import CONNECTED, run_socks_proxy
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.downloads import download
-from lockwarden.core.http.transport.errors import explain_transport_error
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.downloads import download
+from lockwarden.core.sources.http.transport.errors import explain_transport_error
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import SourceError
 from lockwarden.demo.world import Response
 

@@ -15,14 +15,14 @@ from servers.https import HttpsServer
 from servers.memory_transport import MemoryTransport, get_transport
 from servers.oci_registry import PASSWORD, USER, compute_oci_digest
 
-from lockwarden.core.cache.local_packages import StoreLimits
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent, ignore_event
-from lockwarden.core.evidence.source_answers import SourceResult
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.oci.credentials import OciCredential
-from lockwarden.core.oci.registry import OciClient, RegistryRules
+from lockwarden.core.authentication.evidence.events import AuditEvent, ignore_event
+from lockwarden.core.authentication.evidence.source_answers import SourceResult
+from lockwarden.core.sources.cache.local_packages import StoreLimits
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.transport.settings import HttpSettings
+from lockwarden.core.sources.oci.credentials import OciCredential
+from lockwarden.core.sources.oci.registry import OciClient, RegistryRules
 from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings

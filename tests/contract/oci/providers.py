@@ -7,7 +7,7 @@ from contract.oci.harness import OciHarness
 from contract.oci.kinds import MemoryRepository
 from servers.https import Respond
 
-from lockwarden.core.evidence.source_answers import SourceResult
+from lockwarden.core.authentication.evidence.source_answers import SourceResult
 
 NAME = "mirror/plain"
 TAG = f"/v2/{NAME}/manifests/1.2.3"

@@ -11,12 +11,12 @@ import pytest
 from contract.oci.harness import HOST, OTHER_HOST, OciHarness, redirect
 from servers.https import HttpsServer, run_server
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.downloads import download
-from lockwarden.core.http.package_streams import PackageStream
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.documents import HttpDocument
+from lockwarden.core.sources.http.downloads import download
+from lockwarden.core.sources.http.package_streams import PackageStream
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import BadAnswerError, SourceError, Stage
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.demo.world import Response

@@ -15,9 +15,9 @@ from contract.oci.harness import HOST, OciHarness, ScriptedRegistry, make_in_mem
 from contract.oci.kinds import CONFIG, MemoryRepository, image, index, platform_json
 from servers.oci_registry import DOCKER_LIST, DOCKER_MANIFEST, OCI_INDEX, OCI_MANIFEST, Registry, compute_oci_digest
 
-from lockwarden.core.evidence.observations import Basis, ComputedLocally
-from lockwarden.core.evidence.selection import predict_recorded_hashes
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.authentication.evidence.observations import Basis, ComputedLocally
+from lockwarden.core.authentication.evidence.selection import predict_recorded_hashes
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity

@@ -10,9 +10,9 @@ from contract.oci.harness import HOST, OciHarness, ScriptedRegistry, make_in_mem
 from contract.oci.kinds import LINUX_ZIP, OTHER, ZIPS, MemoryRepository, docker_list, entry, image, index
 from servers.oci_registry import DOCKER_LIST, OCI_INDEX, OCI_MANIFEST, PROVIDER, TARGET
 
-from lockwarden.core.evidence.observations import ListedByMirror
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
-from lockwarden.core.oci.media_types import OCI_ARTIFACT, OCI_DESCRIPTOR
+from lockwarden.core.authentication.evidence.observations import ListedByMirror
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.sources.oci.media_types import OCI_ARTIFACT, OCI_DESCRIPTOR
 from lockwarden.core.values.platforms import Platform
 
 NAME = "mirror/plain"

@@ -10,8 +10,8 @@ from contract.oci.harness import HOST, OciHarness, make_in_memory_harness
 from contract.oci.kinds import KINDS, VERSIONS, build_artifact
 from servers.oci_registry import Registry
 
-from lockwarden.core.evidence.selection import predict_recorded_hashes
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.authentication.evidence.selection import predict_recorded_hashes
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version

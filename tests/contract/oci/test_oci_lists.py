@@ -18,12 +18,12 @@ from contract.oci.kinds import MemoryRepository
 from servers.https import Respond
 from servers.oci_registry import TokenGate, basic
 
-from lockwarden.core.cli_config.parser.templates import parse_template
-from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.oci import pagination as pages
-from lockwarden.core.oci.catalog import list_matching_repositories, list_repositories
-from lockwarden.core.oci.registry import OciClient
-from lockwarden.core.oci.tags import TagList, list_tags
+from lockwarden.core.authentication.evidence.source_answers import Outcome
+from lockwarden.core.sources.cli_config.parser.templates import parse_template
+from lockwarden.core.sources.oci import pagination as pages
+from lockwarden.core.sources.oci.catalog import list_matching_repositories, list_repositories
+from lockwarden.core.sources.oci.registry import OciClient
+from lockwarden.core.sources.oci.tags import TagList, list_tags
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.oci_templates import RepositoryNames, UriTemplate

@@ -11,7 +11,7 @@ from contract.oci.providers import NAME, TAG, codes, is_hashed, make_provider_re
 from servers.https import Respond
 from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, PROVIDER, compute_oci_digest
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
 from lockwarden.demo.world import Response
 
 

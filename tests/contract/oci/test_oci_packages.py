@@ -11,10 +11,10 @@ from contract.oci.kinds import LINUX_ZIP, MemoryRepository, entry, image, index
 from contract.oci.providers import NAME, codes, is_hashed, make_provider_repo, serve_and_query
 from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, TARGET, compute_oci_digest
 
-from lockwarden.core.cache.local_packages import StoreLimits
-from lockwarden.core.evidence.events import AuditEvent, PackageChecked
-from lockwarden.core.evidence.observations import ListedByMirror
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.evidence.events import AuditEvent, PackageChecked
+from lockwarden.core.authentication.evidence.observations import ListedByMirror
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.sources.cache.local_packages import StoreLimits
 from lockwarden.core.values.severity import Severity
 from lockwarden.demo.world import Response
 

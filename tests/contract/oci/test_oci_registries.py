@@ -13,18 +13,18 @@ from servers.golden import WORLD
 from servers.https import Respond
 from servers.oci_registry import Registry, TokenGate, basic, get_required_scope
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent, PackageChecked, PackageProgress
-from lockwarden.core.evidence.observations import Basis, ComputedLocally, ListedByMirror
-from lockwarden.core.evidence.selection import predict_recorded_hashes
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
-from lockwarden.core.oci.authentication import RepositoryAuth
-from lockwarden.core.oci.blobs import BlobClient
-from lockwarden.core.oci.catalog import list_matching_repositories, list_repositories
-from lockwarden.core.oci.credentials import OciCredential
-from lockwarden.core.oci.documents import Descriptor
-from lockwarden.core.oci.registry import OciClient, RegistryRules
-from lockwarden.core.oci.tags import list_tags
+from lockwarden.core.authentication.evidence.events import AuditEvent, PackageChecked, PackageProgress
+from lockwarden.core.authentication.evidence.observations import Basis, ComputedLocally, ListedByMirror
+from lockwarden.core.authentication.evidence.selection import predict_recorded_hashes
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.oci.authentication import RepositoryAuth
+from lockwarden.core.sources.oci.blobs import BlobClient
+from lockwarden.core.sources.oci.catalog import list_matching_repositories, list_repositories
+from lockwarden.core.sources.oci.credentials import OciCredential
+from lockwarden.core.sources.oci.documents import Descriptor
+from lockwarden.core.sources.oci.registry import OciClient, RegistryRules
+from lockwarden.core.sources.oci.tags import list_tags
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import Stage

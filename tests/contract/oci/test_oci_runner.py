@@ -18,9 +18,9 @@ from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.source_selection.source_specs import parse_source_spec
-from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.http.shared_responses import SharedResponses
+from lockwarden.core.authentication.evidence.events import ignore_event
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
+from lockwarden.core.sources.http.shared_responses import SharedResponses
 from lockwarden.core.values.clients import ClientSettings
 
 REPOSITORY = "runner/example.test/acme/plain"

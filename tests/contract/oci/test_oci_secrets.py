@@ -24,10 +24,10 @@ from servers.https import Respond
 from servers.oci_registry import PASSWORD, TokenGate, basic, compute_oci_digest
 from servers.proxy import Proxy
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
-from lockwarden.core.oci.credentials import OciCredential
-from lockwarden.core.oci.registry import OciClient, RegistryRules
-from lockwarden.core.oci.tags import list_tags
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.sources.oci.credentials import OciCredential
+from lockwarden.core.sources.oci.registry import OciClient, RegistryRules
+from lockwarden.core.sources.oci.tags import list_tags
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -20,12 +20,12 @@ from contract.oci.signing import WithReferrers, add_referrers_tag, digest_hex, s
 from servers.https import Respond
 from servers.oci_registry import OCI_INDEX, OCI_MANIFEST, Registry
 
-from lockwarden.core.evidence.observations import OtherSignature
-from lockwarden.core.evidence.source_answers import Audit, SourceResult
-from lockwarden.core.oci import referrers
-from lockwarden.core.policy.applied_policy import apply_policy
+from lockwarden.core.authentication.evidence.observations import OtherSignature
+from lockwarden.core.authentication.evidence.source_answers import Audit, SourceResult
+from lockwarden.core.authentication.keys.schemes import EvidenceState
+from lockwarden.core.sources.oci import referrers
+from lockwarden.core.trust.policy.applied_policy import apply_policy
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signature_schemes import EvidenceState
 from lockwarden.demo.world import Response
 
 API = f"/v2/{NAME}/referrers/"

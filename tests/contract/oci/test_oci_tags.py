@@ -17,11 +17,11 @@ from contract.oci.harness import (
 from contract.oci.kinds import LINUX_ZIP, ZIPS, MemoryRepository
 from contract.oci.providers import NAME, TAG, codes, is_hashed, make_provider_repo, serve_and_query
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.evidence.observations import ComputedLocally
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
-from lockwarden.core.oci.registry import OciClient
+from lockwarden.core.authentication.evidence.events import ignore_event
+from lockwarden.core.authentication.evidence.observations import ComputedLocally
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.oci.registry import OciClient
 from lockwarden.core.sources.oci_mirror.source import OciMirrorSource
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.oci_templates import UriTemplate

@@ -19,8 +19,8 @@ from contract.signatures.gpg_keyring import (
     open_keyring,
 )
 
-from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.signing_keys import KeyEvaluation
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.authentication.keys.signing_keys import KeyEvaluation
 
 
 @pytest.fixture(scope="session")

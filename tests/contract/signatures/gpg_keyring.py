@@ -15,8 +15,8 @@ from typing import Final, Protocol
 
 from servers.processes import find_processes
 
-from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.signing_keys import KeyEvaluation
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.authentication.keys.signing_keys import KeyEvaluation
 
 DOCUMENT: Final = b"0" * 64 + b"  terraform-provider-widget_1.0.0_linux_amd64.zip\n"
 NOW: Final = datetime(2026, 6, 1, 12, 0, 0, tzinfo=UTC)

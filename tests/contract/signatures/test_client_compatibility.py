@@ -10,7 +10,7 @@ import pytest
 from contract.signatures.forge import SIGNED, Forge, packet, subpacket
 from contract.signatures.gpg_keyring import DOCUMENT, NOW, GpgKeyring, SignatureEvaluator
 
-from lockwarden.core.values.signing_keys import SignatureState
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 
 USER_ID, OTHER_ID = b"Forge <forge@widget.example>", b"Second <second@widget.example>"
 PRIMARY_USER_ID = subpacket(25, b"\x01")

@@ -7,8 +7,8 @@ import pytest
 from builders.verifying import verify_now
 from contract.signatures.gpg_keyring import DOCUMENT, GpgKeyring, Key, SignatureEvaluator, VerifierAt
 
-from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.signing_keys import KeyState, SignatureState
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.authentication.keys.signing_keys import KeyState, SignatureState
 
 EXPIRY = datetime(2025, 12, 31, tzinfo=UTC)
 

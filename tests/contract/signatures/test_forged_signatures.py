@@ -5,8 +5,8 @@ from builders.verifying import verify_now
 from contract.signatures.forge import Forge, packet, subpacket
 from contract.signatures.gpg_keyring import GpgKeyring, SignatureEvaluator
 
-from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.signing_keys import SignatureState
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 
 USER_ID = b"Forge <forge@widget.example>"
 

@@ -20,12 +20,12 @@ from contract.signatures.gpg_keyring import (
     list_files,
 )
 
-from lockwarden.core.signatures.gpg import Cancellation, kill_group
-from lockwarden.core.signatures.limits import SignatureLimits
-from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
+from lockwarden.core.authentication.gpg.gpg import Cancellation, kill_group
+from lockwarden.core.authentication.gpg.limits import SignatureLimits
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier, find_gpg
+from lockwarden.core.authentication.keys.signing_keys import SignatureReport, SignatureState
 from lockwarden.core.system.budget import AuditLimits, Budget, start_budget
 from lockwarden.core.values.errors import NoAnswerError, ToolError
-from lockwarden.core.values.signing_keys import SignatureReport, SignatureState
 
 HANG = f"sleep 7654.{os.getpid()}"
 """Includes the PID so that concurrent test runs do not see each other's processes."""

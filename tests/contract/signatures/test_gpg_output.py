@@ -6,14 +6,14 @@ import pytest
 from builders.tables import table
 from contract.signatures.gpg_keyring import NOW
 
-from lockwarden.core.signatures.blocks import KeyBlock, find_key_rejection
-from lockwarden.core.signatures.colons import Certificate, KeyFacts, read_certificates, read_time
-from lockwarden.core.signatures.judge import DecidingSignature, evaluate_signature
-from lockwarden.core.signatures.keyblock import BlockShape, KeyShape
-from lockwarden.core.signatures.limits import SignatureLimits
-from lockwarden.core.signatures.signature_packets import SignaturePacket
-from lockwarden.core.signatures.status import MAX_LINES, StatusLog
-from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
+from lockwarden.core.authentication.gpg.blocks import KeyBlock, find_key_rejection
+from lockwarden.core.authentication.gpg.colons import Certificate, KeyFacts, read_certificates, read_time
+from lockwarden.core.authentication.gpg.judge import DecidingSignature, evaluate_signature
+from lockwarden.core.authentication.gpg.keyblock import BlockShape, KeyShape
+from lockwarden.core.authentication.gpg.limits import SignatureLimits
+from lockwarden.core.authentication.gpg.signature_packets import SignaturePacket
+from lockwarden.core.authentication.gpg.status import MAX_LINES, StatusLog
+from lockwarden.core.authentication.keys.signing_keys import KeyEvaluation, SignatureState
 
 FINGERPRINT = "A" * 40
 VALID = ("VALIDSIG", f"{FINGERPRINT} 2025-03-01 1740787200 0 4 0 22 10 00 {FINGERPRINT}")

@@ -16,8 +16,8 @@ from contract.signatures.gpg_keyring import (
     list_files,
 )
 
-from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.signing_keys import SignatureReport, SignatureState
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.authentication.keys.signing_keys import SignatureReport, SignatureState
 
 
 class TestCleanup:

@@ -8,9 +8,9 @@ from builders.verifying import verify_now
 from contract.signatures.forge import Forge
 from contract.signatures.gpg_keyring import DOCUMENT, NOW, SIGNED, GpgKeyring, Key, SignatureEvaluator
 
-from lockwarden.core.signatures.limits import SignatureLimits
-from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.signing_keys import KeyState, SignatureState
+from lockwarden.core.authentication.gpg.limits import SignatureLimits
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.authentication.keys.signing_keys import KeyState, SignatureState
 
 _PICTURE = bytes.fromhex("ffd8ffe000104a46494600010100000100010000ffd9")
 """The smallest file that gpg accepts as a JPEG."""

@@ -8,10 +8,10 @@ import pytest
 from builders.verifying import verify_now
 from contract.signatures.gpg_keyring import DOCUMENT, NOW, MakeGpg
 
-from lockwarden.core.signatures.verify import SignatureVerifier
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 from lockwarden.core.system.budget import AuditLimits, start_budget
 from lockwarden.core.values.errors import ToolError
-from lockwarden.core.values.signing_keys import SignatureState
 
 
 @pytest.fixture

@@ -7,16 +7,16 @@ import pytest
 from builders.verifying import verify_now
 from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
 
-from lockwarden.core.signatures.limits import SignatureLimits
-from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.clients import Client, ClientSettings
-from lockwarden.core.values.signing_keys import (
+from lockwarden.core.authentication.gpg.limits import SignatureLimits
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.authentication.keys.signing_keys import (
     Conclusion,
     ConclusionKind,
     SignatureReport,
     SignatureState,
     predict_client_result,
 )
+from lockwarden.core.values.clients import Client, ClientSettings
 
 
 def predict_result(report: SignatureReport, client: Client = Client.OPENTOFU) -> Conclusion:

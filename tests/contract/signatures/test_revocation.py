@@ -3,7 +3,7 @@
 import pytest
 from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
 
-from lockwarden.core.values.signing_keys import KeyState, SignatureState
+from lockwarden.core.authentication.keys.signing_keys import KeyState, SignatureState
 
 
 @pytest.mark.parametrize(

@@ -4,8 +4,8 @@ import pytest
 from builders.verifying import verify_now
 from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
 
-from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.signing_keys import KeyState, SignatureState
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.authentication.keys.signing_keys import KeyState, SignatureState
 
 
 class TestSigningSubkeys:

@@ -21,10 +21,10 @@ from builders.directory_sources import (
 )
 from builders.zips import BINARY, Entry, Zip, plain
 
-from lockwarden.core.cache.local_packages import StoreLimits
-from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.evidence.selection import predict_recorded_hashes
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.authentication.evidence.events import ignore_event
+from lockwarden.core.authentication.evidence.selection import predict_recorded_hashes
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.sources.cache.local_packages import StoreLimits
 from lockwarden.core.sources.local.unpacked import UnpackedProvidersSource
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash

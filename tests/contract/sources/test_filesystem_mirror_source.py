@@ -36,11 +36,17 @@ from builders.tables import table
 from builders.zips import BINARY, Entry, Zip, plain
 from servers.golden import RECORDINGS, WORLD
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent, LookupStarted, PackageChecked, ignore_event
-from lockwarden.core.evidence.observations import Basis, ComputedLocally
-from lockwarden.core.evidence.selection import predict_recorded_hashes
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind, SourceResult
+from lockwarden.core.authentication.evidence.events import AuditEvent, LookupStarted, PackageChecked, ignore_event
+from lockwarden.core.authentication.evidence.observations import Basis, ComputedLocally
+from lockwarden.core.authentication.evidence.selection import predict_recorded_hashes
+from lockwarden.core.authentication.evidence.source_answers import (
+    Audit,
+    Outcome,
+    PackageFacts,
+    SourceKind,
+    SourceResult,
+)
+from lockwarden.core.sources.cache.packages import PackageStore
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.local.unpacked import UnpackedProvidersSource
 from lockwarden.core.values.addresses import ProviderAddress

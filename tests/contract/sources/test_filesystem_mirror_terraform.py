@@ -9,8 +9,8 @@ from builders.directory_sources import LINUX, PLAIN, query_directory
 from servers.golden import WORLD
 from servers.terraform import Workspace
 
-from lockwarden.core.evidence.selection import predict_recorded_hashes
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.selection import predict_recorded_hashes
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.versions import Version
 

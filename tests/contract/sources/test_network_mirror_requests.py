@@ -32,12 +32,12 @@ from servers.golden import RECORDINGS, GoldenWorld
 from servers.https import HttpsServer, run_server
 from servers.proxy import Proxy
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent, LookupStarted, PackageChecked, PackageProgress
-from lockwarden.core.evidence.observations import ComputedLocally
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult, Unlisted
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.authentication.evidence.events import AuditEvent, LookupStarted, PackageChecked, PackageProgress
+from lockwarden.core.authentication.evidence.observations import ComputedLocally
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult, Unlisted
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.sources.network_mirror import documents
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
 from lockwarden.core.values.addresses import ProviderAddress

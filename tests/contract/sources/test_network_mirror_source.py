@@ -26,15 +26,15 @@ from builders.zips import Entry, Zip, plain
 from servers.golden import RECORDINGS, WORLD, GoldenWorld
 from servers.memory_transport import MemoryTransport
 
-from lockwarden.core.evidence.observations import (
+from lockwarden.core.authentication.evidence.observations import (
     Basis,
     ComputedLocally,
     ListedByMirror,
     ObservationKind,
     ReportedByTrustedMirror,
 )
-from lockwarden.core.evidence.selection import predict_recorded_hashes
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind
+from lockwarden.core.authentication.evidence.selection import predict_recorded_hashes
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, PackageFacts, SourceKind
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash

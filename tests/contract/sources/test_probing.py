@@ -9,11 +9,11 @@ import pytest
 from servers.https import ConnectionFault, FaultMode
 from servers.memory_transport import MemoryTransport
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import AuditEvent
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.authentication.evidence.events import AuditEvent
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
 from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.sources.registry.client import RegistryClient

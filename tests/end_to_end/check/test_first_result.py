@@ -19,8 +19,8 @@ from end_to_end.support.repositories.fix_project import (
 from servers.https import ConnectionFault, FaultMode
 from servers.installed import COMMAND_TIMEOUT
 
-from lockwarden.core.commands.check_steps.partial_check import PartialCheck
-from lockwarden.core.evidence.events import ProviderPartlyAudited
+from lockwarden.core.authentication.evidence.events import ProviderPartlyAudited
+from lockwarden.core.commands.check.partial_check import PartialCheck
 from lockwarden.core.values import Severity
 from lockwarden.demo.world import Response, World
 

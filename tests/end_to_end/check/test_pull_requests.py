@@ -13,7 +13,7 @@ from end_to_end.support.repositories.pull_requests import PullRequest, lock_text
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import CommandResult, Lockwarden
 
-from lockwarden.core.approvals.read import read_approvals
+from lockwarden.core.trust.approvals.read import read_approvals
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.packages import build_provider_package
 from lockwarden.demo.releases import Release, build_registry_sites, sign_release

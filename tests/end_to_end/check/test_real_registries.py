@@ -12,10 +12,11 @@ from builders.versioned_releases import list_hashes, make_release, render_entry,
 from end_to_end.support.repositories.fix_project import ADDRESS, LINUX, Project, list_codes, render_rule
 from servers.https import ConnectionFault, FaultMode
 
-from lockwarden.core.policy.edit import parse_generated_policy
-from lockwarden.core.values import ProviderAddress, official_keys
-from lockwarden.core.values.official_keys import OfficialKey
-from lockwarden.core.values.signing_keys import KeyValidity
+from lockwarden.core.authentication.keys import official as official_keys
+from lockwarden.core.authentication.keys.official import OfficialKey
+from lockwarden.core.authentication.keys.signing_keys import KeyValidity
+from lockwarden.core.trust.policy.edit import parse_generated_policy
+from lockwarden.core.values import ProviderAddress
 from lockwarden.demo.world import Response
 
 NOW = datetime.now(UTC).replace(microsecond=0)

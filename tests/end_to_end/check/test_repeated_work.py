@@ -21,22 +21,22 @@ from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_c
 from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, MAIN, POLICY, Team
 
 from lockwarden import api
-from lockwarden.core.git.changes import ChangedPaths
-from lockwarden.core.git.repository import open_repository
-from lockwarden.core.git.sharing import share_git_results
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.system.shared_reads import SharedReads
+from lockwarden.core.workspace.git.changes import ChangedPaths
+from lockwarden.core.workspace.git.repository import open_repository
+from lockwarden.core.workspace.git.sharing import share_git_results
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 from lockwarden.tui.state.ports import LoadRequest
 
 PARSERS = {
-    "approvals": "lockwarden.core.approvals.read.read_blocks",
-    "signature": "lockwarden.core.approvals.signed_approvals.is_good_ssh",
-    "signed record": "lockwarden.core.approvals.signed_approvals._attach_signature",
-    "policy": "lockwarden.core.policy.read.read_blocks",
+    "approvals": "lockwarden.core.trust.approvals.read.read_blocks",
+    "signature": "lockwarden.core.trust.approvals.signed_approvals.is_good_ssh",
+    "signed record": "lockwarden.core.trust.approvals.signed_approvals._attach_signature",
+    "policy": "lockwarden.core.trust.policy.read.read_blocks",
     "key file": "lockwarden.core.workspace.files.policy_keys.read_gpg_key",
-    "HCL": "lockwarden.core.tfconfig.parsing.files.parse_native_body",
-    "JSON": "lockwarden.core.tfconfig.parsing.files.parse_json_body",
+    "HCL": "lockwarden.core.terraform.configuration.parsing.files.parse_native_body",
+    "JSON": "lockwarden.core.terraform.configuration.parsing.files.parse_json_body",
 }
 OWN_FILE = "# Only for "
 INCLUDE = 'include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n'
@@ -130,7 +130,9 @@ def prepare_command(team: Team, command: str) -> Callable[[], object]:
 def clear_content_caches() -> None:
     """Commands run in this process, where an earlier one may have parsed the same text."""
     for name, module in list(sys.modules.items()):
-        if name.startswith(("lockwarden.core.approvals", "lockwarden.core.tfconfig", "lockwarden.core.workspace")):
+        if name.startswith(
+            ("lockwarden.core.trust.approvals", "lockwarden.core.terraform.configuration", "lockwarden.core.workspace")
+        ):
             for value in list(vars(module).values()):
                 if hasattr(value, "cache_clear"):
                     value.cache_clear()
@@ -174,8 +176,8 @@ def test_hook_surveys_the_repository_once(project: Project, names: tuple[str, ..
     team.git("add", ".")
     with (
         spy_on("os.scandir") as listings,
-        spy_on("lockwarden.core.git.changes.open_to_read") as comparisons,
-        spy_on("lockwarden.core.git.listing._parse_listing") as selections,
+        spy_on("lockwarden.core.workspace.git.changes.open_to_read") as comparisons,
+        spy_on("lockwarden.core.workspace.git.listing._parse_listing") as selections,
         spy_on("lockwarden.core.workspace.layout.file_trees.read_requirements_from_disk") as evaluations,
     ):
         team.run("check", "--names-follow", "--base=HEAD", "--", *names)
@@ -195,10 +197,10 @@ def test_module_blocks_are_read_once_however_many_call_paths_lead_there(project:
         project.write({f"m{level}/main.tf": "".join(calls)})
     project.write({f"m{depth}/main.tf": require_widget()})
     project.commit()
-    reader = pkgutil.resolve_name("lockwarden.core.tfconfig.module_tree.module_files.ModuleReader")
+    reader = pkgutil.resolve_name("lockwarden.core.terraform.configuration.module_tree.module_files.ModuleReader")
     clear_content_caches()
     with (
-        spy_on("lockwarden.core.modules.model.reading.describe_call") as descriptions,
+        spy_on("lockwarden.core.review.modules.model.reading.describe_call") as descriptions,
         patch.object(reader, "read_child", autospec=True, side_effect=reader.read_child) as directories,
         spy_on("os.path.normpath") as paths,
     ):
@@ -343,13 +345,15 @@ def test_equal_entries_are_evaluated_once(project: Project, command: str) -> Non
 @pytest.mark.parametrize("command", ["list", "upgrade"])
 def test_each_version_is_compared_with_a_ban_once(project: Project, command: str) -> None:
     ban = f'deny {{\n  providers = ["{ADDRESS}"]\n  versions = "< 0.1.0"\n  reason = "{command} REASON"\n}}\n'
-    small, large = count_at_two_sizes(project, command, "lockwarden.core.policy.model.DenyRule.covers_version", ban)
+    small, large = count_at_two_sizes(
+        project, command, "lockwarden.core.trust.policy.model.DenyRule.covers_version", ban
+    )
     assert 0 < small == large
 
 
 @pytest.mark.parametrize("command", ["upgrade", "lock -r --platform=windows_amd64", "list", "resolve", "check -r"])
 def test_git_is_not_started_for_each_root(project: Project, command: str) -> None:
-    small, large = count_at_two_sizes(project, command, "lockwarden.core.git.executable.run_git_process")
+    small, large = count_at_two_sizes(project, command, "lockwarden.core.workspace.git.executable.run_git_process")
     assert 0 < large <= small
 
 
@@ -430,7 +434,7 @@ def test_affected_only_does_not_search_untracked_directories_again(two_roots: Te
 
 def test_affected_only_lists_the_working_tree_once(two_roots: Team) -> None:
     two_roots.lock("dev", "new")
-    with spy_on("lockwarden.core.git.executable.run_git_process") as processes:
+    with spy_on("lockwarden.core.workspace.git.executable.run_git_process") as processes:
         two_roots.run("check", "-r", "--affected-only")
     commands = [call.args[0] for call in processes.call_args_list]
     assert sum("--others" in command for command in commands) == 1

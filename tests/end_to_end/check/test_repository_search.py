@@ -15,7 +15,7 @@ from end_to_end.support.repositories.fix_project import (
 )
 from fakes.git_commands import git
 
-from lockwarden.core.organisation import committed_tree
+from lockwarden.core.extras.organisation import committed_tree
 
 ROOT = 'terraform {\n  backend "local" {}\n}\n' + require_widget()
 REQUIRE_LOCK_FILE = {".lockwarden.hcl": render_rule("require", "lock_file = true")}

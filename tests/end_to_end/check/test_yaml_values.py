@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from servers.terraform import require_terraform
 
-from lockwarden.core.tfconfig.evaluation.data_files import decode_yaml
-from lockwarden.core.tfconfig.evaluation.expressions import Evaluated, LazyObject, to_string
+from lockwarden.core.terraform.configuration.evaluation.data_files import decode_yaml
+from lockwarden.core.terraform.configuration.evaluation.expressions import Evaluated, LazyObject, to_string
 
 UNIT = """
 locals {

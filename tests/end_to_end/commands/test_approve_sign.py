@@ -11,9 +11,9 @@ from servers.installed import COMMAND_TIMEOUT
 from servers.terminal import run_in_terminal
 
 from lockwarden.cli.main import main
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.signing.ssh.ssh_signature import read_ssh_signature
-from lockwarden.core.signing.ssh.verification import is_good_ssh
+from lockwarden.core.authentication.ssh.ssh_signature import read_ssh_signature
+from lockwarden.core.authentication.ssh.verification import is_good_ssh
+from lockwarden.core.trust.approvals.read import read_approvals
 
 RECORD = """\
 approval "registry.example.test/acme/widget" {

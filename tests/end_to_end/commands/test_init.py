@@ -10,8 +10,8 @@ from end_to_end.support.repositories.fix_project import list_codes, list_command
 from servers.installed import Lockwarden
 from servers.terraform import Workspace
 
-from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.trust.policy.model import POLICY_FILE_NAME, Policy
+from lockwarden.core.trust.policy.read import read_policy
 
 
 def parse_policy_text(text: str) -> Policy:

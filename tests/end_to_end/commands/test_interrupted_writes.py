@@ -10,8 +10,8 @@ from end_to_end.support.repositories.fix_project import Project, require_widget
 
 from lockwarden.cli.commands import fix as fix_command
 from lockwarden.core.commands import lock
-from lockwarden.core.commands.fix_steps import saving
-from lockwarden.core.conflicts import loading
+from lockwarden.core.commands.fix import saving
+from lockwarden.core.extras.conflicts import loading
 from lockwarden.demo.world import Response
 
 UNITS = ("a", "b", "c")

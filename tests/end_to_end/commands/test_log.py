@@ -102,7 +102,7 @@ def test_crash_logs_its_traceback_and_names_the_log(project: Project, log: Path,
         secrets = f"ci-token token-in-file token-in-variable proxy-password https://a:url-password@a.test{SIGNED_PATH}"
         raise RuntimeError(f"{secrets}\n2026 forged \x1b[2J")
 
-    monkeypatch.setattr("lockwarden.core.http.exchanges.filter_headers", crash)
+    monkeypatch.setattr("lockwarden.core.sources.http.exchanges.filter_headers", crash)
     assert str(log) in project.check(expected=2).err
     text = read_log(log)
     assert "in run_check" in text

@@ -22,10 +22,10 @@ from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.source_selection.source_specs import parse_source_spec
+from lockwarden.core.authentication.evidence.events import PackageProgress, ignore_event
 from lockwarden.core.commands.mirrors.compare_mirror import MirrorComparer
 from lockwarden.core.commands.packages.compare_builds import compare_upgrade_builds
 from lockwarden.core.commands.packages.release_arguments import resolve_release
-from lockwarden.core.evidence.events import PackageProgress, ignore_event
 from lockwarden.core.review.contents.verified_packages import UnavailablePackage
 from lockwarden.core.review.mirrors.comparison import MirrorStatus, compare_mirror
 from lockwarden.core.review.model.context import EMPTY_CONTEXT

@@ -20,7 +20,7 @@ from end_to_end.support.mirrors.company import (
 )
 from end_to_end.support.repositories.fix_project import drop_zh, render_rule
 
-from lockwarden.core.approvals.read import read_approvals
+from lockwarden.core.trust.approvals.read import read_approvals
 from lockwarden.demo.world import Response
 
 WITH_ORIGIN = render_rule("sources", "with_origin = true")

@@ -26,8 +26,8 @@ from end_to_end.support.mirrors.company import (
 )
 from end_to_end.support.repositories.fix_project import list_codes, list_commands, render_rule
 
-from lockwarden.core.policy.model import Policy
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.trust.policy.model import Policy
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import ProviderAddress
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.releases import sign_release

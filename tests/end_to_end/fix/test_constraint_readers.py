@@ -10,8 +10,8 @@ from end_to_end.support.repositories.fix_project import Project, list_commands, 
 from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots, list_obstacles
 from end_to_end.support.repositories.rule_changes import BACKEND, POLICY
 
-from lockwarden.core.fix.constraints.users import Reason
-from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
+from lockwarden.core.commands.repair_plans.constraints.users import Reason
+from lockwarden.core.terraform.configuration.parsing.files import ConfigurationLimits
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 MODULE = "modules/shared"

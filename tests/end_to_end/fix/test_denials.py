@@ -204,7 +204,7 @@ def test_search_for_another_signer_ends(project: Project, monkeypatch) -> None:
     output = project.assert_unchanged()
     assert list_codes(output) == ["fix-refused", "key-denied"]
     assert list_commands(output) == []
-    monkeypatch.setattr("lockwarden.core.fix.versions.candidates.MAX_SKIPPED", 1)
+    monkeypatch.setattr("lockwarden.core.commands.repair_plans.versions.candidates.MAX_SKIPPED", 1)
     assert list_codes(project.assert_unchanged()) == ["fix-refused", "key-denied"]
 
 

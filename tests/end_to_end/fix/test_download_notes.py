@@ -5,8 +5,8 @@ from end_to_end.support.mirrors.compared_mirror import PLATFORMS
 from end_to_end.support.repositories.fix_project import render_rule
 from end_to_end.support.repositories.wide_bump import DEFER, IN_COMMIT, OWN, REQUIRED, WideBump, without
 
-from lockwarden.core.evidence import pulse
-from lockwarden.core.values.amounts import format_size
+from lockwarden.core.audit import progress as pulse
+from lockwarden.core.values.text.amounts import format_size
 from lockwarden.demo.releases import HashesShape
 
 TRUST = "--trust-registry-hashes"

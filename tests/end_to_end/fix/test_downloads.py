@@ -22,7 +22,7 @@ from end_to_end.support.repositories.fix_project import (
 from fakes.driver import Driver, drive
 
 from lockwarden import api
-from lockwarden.core.evidence import pulse
+from lockwarden.core.audit import progress as pulse
 from lockwarden.core.values.platforms import Platform
 from lockwarden.demo.releases import HashesShape
 from lockwarden.tui.app import LockwardenApp
@@ -48,7 +48,8 @@ def wide_releases(key_maker):
 
 @pytest.fixture
 def project(project: Project, wide_releases, monkeypatch) -> Project:
-    for module in ("core.audit.scheduling.scheduler", "cli.shared.user_settings", "core.fix.entries.planning", "api"):
+    planner = "core.commands.repair_plans.entries.planning"
+    for module in ("core.audit.scheduling.scheduler", "cli.shared.user_settings", planner, "api"):
         monkeypatch.setattr(f"lockwarden.{module}.current_platform", lambda: Platform.parse(LINUX))
     project.releases.update(wide_releases)
     project.publish(*wide_releases)

@@ -31,7 +31,7 @@ from end_to_end.support.repositories.fix_project import (
 )
 from servers.https import make_world_handler
 
-from lockwarden.core.commands.fix_steps import saving
+from lockwarden.core.commands.fix import saving
 from lockwarden.core.values.errors import SaveError
 from lockwarden.demo.world import Response
 

@@ -10,9 +10,9 @@ from end_to_end.support.repositories.pinned_roots import EDIT, SHARED, PinnedRoo
 
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
-from lockwarden.core.commands.fix import fix_lock_files
-from lockwarden.core.commands.fix_steps.saving import save_fixes
-from lockwarden.core.fix.model import FixResult
+from lockwarden.core.commands.fix.run import fix_lock_files
+from lockwarden.core.commands.fix.saving import save_fixes
+from lockwarden.core.commands.repair_plans.model import FixResult
 from lockwarden.core.values import Platform
 from lockwarden.demo.transport import WorldTransport
 
@@ -64,7 +64,7 @@ def test_file_that_cannot_be_put_back_is_named(roots: PinnedRoots, planned: FixR
 
 
 def test_lock_file_that_cannot_be_edited_stops_its_group(roots: PinnedRoots, monkeypatch) -> None:
-    monkeypatch.setattr("lockwarden.core.fix.entries.editing._plan_arguments", lambda *_: ())
+    monkeypatch.setattr("lockwarden.core.commands.repair_plans.entries.editing._plan_arguments", lambda *_: ())
     roots.share("dev", "prod")
     roots.merge({f"prod/{LOCK_FILE}": roots.project.read_lock("prod") + "# Reviewed\n"})
     assert "not-written" in list_codes(roots.run("upgrade", "widget", EDIT, expected=2).out)

@@ -51,6 +51,6 @@ def test_text_names_each_roots_commit_as_outside_text(project: Project) -> None:
 
 def test_passing_check_reads_no_history(project: Project) -> None:
     team = start(project)
-    with patch("lockwarden.core.commands.hash_commits.find_hash_commits") as search:
+    with patch("lockwarden.core.commands.advice.hash_commits.find_hash_commits") as search:
         team.run("check")
     search.assert_not_called()

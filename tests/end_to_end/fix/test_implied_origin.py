@@ -35,8 +35,8 @@ from end_to_end.support.mirrors.mirror_settings import MIRROR, NETWORK_MIRROR, T
 from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, list_commands, render_rule
 from end_to_end.support.tui.company_review import choose_latest, give_reason, open_review, select
 
-from lockwarden.core.evidence.left_out_origin import LeftOutOrigin
-from lockwarden.core.policy.edit import parse_generated_policy
+from lockwarden.core.authentication.evidence.left_out_origin import LeftOutOrigin
+from lockwarden.core.trust.policy.edit import parse_generated_policy
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed, write_unpacked
 from lockwarden.demo.releases import build_registry_sites
 from lockwarden.demo.world import Response, World

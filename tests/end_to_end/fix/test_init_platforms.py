@@ -5,8 +5,8 @@ from builders.versioned_releases import DARWIN, LINUX, WINDOWS, list_hashes, mak
 from end_to_end.support.registries.incidents import POLICY, pin
 from end_to_end.support.repositories.fix_project import Project, list_codes, list_commands
 
-from lockwarden.core.policy.edit import add_required_platforms, parse_generated_policy
-from lockwarden.core.policy.model import NO_POLICY
+from lockwarden.core.trust.policy.edit import add_required_platforms, parse_generated_policy
+from lockwarden.core.trust.policy.model import NO_POLICY
 
 
 def run(project: Project, *arguments: str, expected: int = 0) -> str:

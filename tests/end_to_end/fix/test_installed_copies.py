@@ -20,7 +20,7 @@ from end_to_end.support.repositories.fix_project import (
 from servers.terraform import Workspace, require_terraform
 
 from lockwarden.core.audit.release_scope import installed_copies
-from lockwarden.core.cache.unpacked_packages import inspect_directory
+from lockwarden.core.sources.cache.unpacked_packages import inspect_directory
 from lockwarden.core.values.platforms import current_platform
 
 MODIFIED = "installed-provider-modified"

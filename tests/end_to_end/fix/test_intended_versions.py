@@ -9,7 +9,7 @@ from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_c
 from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots, list_obstacles
 from end_to_end.support.repositories.rule_changes import POLICY
 
-from lockwarden.core.fix.versions.holds import KEPT_CEILING
+from lockwarden.core.commands.repair_plans.versions.holds import KEPT_CEILING
 
 ROUTINE = "--all", "--level=minor"
 SELECTED_CALL = """
@@ -187,7 +187,7 @@ def test_module_that_a_default_selects_lowers_no_version(roots: PinnedRoots) -> 
 def test_default_is_unknown_after_an_unfinished_search_for_variable_files(roots: PinnedRoots, monkeypatch) -> None:
     roots.add("dev", "", SELECTED_CALL)
     roots.merge({"classic/main.tf": require_widget("2.0.0"), "dev/a/b/live.tfvars": 'edition = "current"\n'})
-    monkeypatch.setattr("lockwarden.core.tfconfig.inputs.variable_files._MAX_DIRECTORIES", 1)
+    monkeypatch.setattr("lockwarden.core.terraform.configuration.inputs.variable_files._MAX_DIRECTORIES", 1)
     roots.run("fix", "dev")
     assert not roots.list_changed()
 

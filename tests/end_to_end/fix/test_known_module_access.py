@@ -95,7 +95,7 @@ def site(tmp_path_factory):
 
 @pytest.fixture
 def hosts(two_roots: Team, home: Path, site, monkeypatch: pytest.MonkeyPatch) -> Hosts:
-    monkeypatch.setattr("lockwarden.core.module_audit.fetch.access._PUBLIC_PACKAGE_HOST", GITHUB)
+    monkeypatch.setattr("lockwarden.core.audit.modules.fetch.access._PUBLIC_PACKAGE_HOST", GITHUB)
     project = two_roots.project
     world = project.publish("old", "new", sites=[(host, site) for host in (MODULE_HOST, STORAGE, OTHER, GITHUB)])
     hosts = Hosts(two_roots, home, world)

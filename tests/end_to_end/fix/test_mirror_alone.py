@@ -46,7 +46,7 @@ from end_to_end.support.repositories.fix_project import (
 from end_to_end.support.repositories.rule_changes import Team
 from servers.https import make_world_handler
 
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import ProviderAddress
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
 from lockwarden.demo.world import Response, World

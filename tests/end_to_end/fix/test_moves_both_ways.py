@@ -8,8 +8,8 @@ from builders.versioned_releases import LINUX, render_configuration
 from end_to_end.support.repositories.fix_project import MIRROR_URL, REMOTE_MODULE, Project, list_codes, render_rule
 from servers.terraform import Workspace, require_terraform
 
-from lockwarden.core.values import official_keys
-from lockwarden.core.values.official_keys import OfficialKey
+from lockwarden.core.authentication.keys import official as official_keys
+from lockwarden.core.authentication.keys.official import OfficialKey
 
 REGISTRIES = {"terraform": "registry.terraform.io", "tofu": "registry.opentofu.org"}
 SWAPPED = "change-hashes-swapped"

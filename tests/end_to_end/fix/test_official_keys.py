@@ -8,8 +8,9 @@ import pytest
 from builders.versioned_releases import list_hashes, make_release, render_entry, render_header
 from end_to_end.support.repositories.fix_project import ADDRESS, LINUX, UPGRADE, Project, list_codes, render_rule
 
-from lockwarden.core.values import ProviderAddress, official_keys
-from lockwarden.core.values.official_keys import OfficialKey, find_official_key
+from lockwarden.core.authentication.keys import official as official_keys
+from lockwarden.core.authentication.keys.official import OfficialKey, find_official_key
+from lockwarden.core.values import ProviderAddress
 
 NAMES = ("aws", "random")
 

@@ -10,8 +10,8 @@ from end_to_end.support.registries.incidents import POLICY, pin
 from end_to_end.support.registries.outages import fail_requests
 from end_to_end.support.repositories.fix_project import Project, render_rule
 
-from lockwarden.core.git.process import GitOutput
-from lockwarden.core.module_audit.fetch.git_failures import describe_git_failure
+from lockwarden.core.audit.modules.fetch.git_failures import describe_git_failure
+from lockwarden.core.workspace.git.process import GitOutput
 from lockwarden.demo.world import Response
 
 STATUSES = [401, 404, 429, 503]

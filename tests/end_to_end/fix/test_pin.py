@@ -10,9 +10,9 @@ from end_to_end.support.repositories.rule_changes import MAIN, Team
 from end_to_end.support.tui.tui_state import tui_without_screen
 from fakes.git_commands import git
 
+from lockwarden.core.authentication.keys import official as official_keys
+from lockwarden.core.authentication.keys.official import OfficialKey
 from lockwarden.core.review.signers.pin_plans import MergeAdvice
-from lockwarden.core.values import official_keys
-from lockwarden.core.values.official_keys import OfficialKey
 
 OLD, ROTATED = "old", "new, other key"
 IGNORE = 'ignore {\ncodes = ["change-new-signer"]\nreason = "A new key for each release"\n}\n'

@@ -15,8 +15,8 @@ from builders.versioned_releases import (
 )
 from end_to_end.support.repositories.fix_project import ADDRESS, MIRROR_URL, Project, drop_zh, list_codes, list_commands
 
-from lockwarden.core.values import official_keys
-from lockwarden.core.values.official_keys import OfficialKey
+from lockwarden.core.authentication.keys import official as official_keys
+from lockwarden.core.authentication.keys.official import OfficialKey
 
 NEW_ADDRESS = "registry.opentofu.org/acme/widget"
 TOFU, BASE = "--client=tofu", "--base=HEAD"

@@ -236,7 +236,7 @@ class TestFix:
         assert list_codes(project.assert_unchanged("--upgrade=widget=2.0.0")) == ["fix-refused"]
 
     def test_search_is_limited(self, project: Project, monkeypatch) -> None:
-        monkeypatch.setattr("lockwarden.core.fix.versions.candidates.MAX_SKIPPED", 1)
+        monkeypatch.setattr("lockwarden.core.commands.repair_plans.versions.candidates.MAX_SKIPPED", 1)
         publish(project, old=90, new=2, newest=1)
         assert list_codes(project.assert_unchanged(*UPGRADE)) == ["fix-refused"]
 

@@ -40,7 +40,7 @@ from fakes.git_commands import git
 from servers.https import make_world_handler
 
 from lockwarden.cli.interactive.read_only import make_read_only
-from lockwarden.core.commands.loading import Selection
+from lockwarden.core.commands.loading.state import Selection
 from lockwarden.core.values.errors import FileChangedError
 from lockwarden.core.values.remedies import REVIEW_HINT
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
@@ -404,6 +404,6 @@ def test_other_entries_and_comments_survive_in_a_repository_without_commits(proj
 
 
 def test_faulty_edit_is_not_written(project: Project, monkeypatch) -> None:
-    monkeypatch.setattr("lockwarden.core.fix.entries.editing._plan_arguments", lambda *_: ())
+    monkeypatch.setattr("lockwarden.core.commands.repair_plans.entries.editing._plan_arguments", lambda *_: ())
     project.lock_file.write_text(project.render("old") + "# Reviewed\n")
     assert list_codes(project.assert_unchanged(*UPGRADE, expected=2)) == ["not-written"]

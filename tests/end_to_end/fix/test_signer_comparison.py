@@ -19,7 +19,7 @@ from end_to_end.support.repositories.fix_project import ADDRESS, MIRROR_URL, UPG
 from end_to_end.support.repositories.rule_changes import Team
 from servers.https import make_world_handler
 
-from lockwarden.core.values.official_keys import OFFICIAL_KEYS, OfficialKey
+from lockwarden.core.authentication.keys.official import OFFICIAL_KEYS, OfficialKey
 from lockwarden.demo.keys import SigningPart
 from lockwarden.demo.world import Response
 

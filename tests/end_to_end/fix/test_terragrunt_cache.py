@@ -15,7 +15,7 @@ from fakes.git_commands import git
 from servers.in_process import run_in_process
 
 from lockwarden import api
-from lockwarden.core.commands.loading import Selection
+from lockwarden.core.commands.loading.state import Selection
 from lockwarden.core.review.gate.by_hand import permit_by_hand
 
 CACHED = f".terragrunt-cache/unit/source/{LOCK_FILE}"

@@ -15,8 +15,8 @@ from end_to_end.support.tui.tui_state import accept_all, audit_in_tui_state
 from msgspec.structs import replace
 
 from lockwarden import api
-from lockwarden.core.commands.loading import Selection
-from lockwarden.core.evidence.events import ignore_event
+from lockwarden.core.authentication.evidence.events import ignore_event
+from lockwarden.core.commands.loading.state import Selection
 from lockwarden.core.review.mirrors.approval import lock_packages
 from lockwarden.core.review.mirrors.comparison import MirrorStatus, compare_mirror
 from lockwarden.tui.state.files import iter_reviews

@@ -12,7 +12,7 @@ from end_to_end.support.modules.module_checks import HEADER, LOCK
 from end_to_end.support.modules.module_packages import HOST, call
 from end_to_end.support.modules.module_team import FROM_CHANGE, registry_call, summarize_text
 
-from lockwarden.core.modules.model.module_lock import read_module_lock
+from lockwarden.core.review.modules.model.module_lock import read_module_lock
 
 EXACT, RANGE, PARENT = registry_call("vpc"), registry_call("vpc", "~> 1.0"), registry_call("eks")
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'

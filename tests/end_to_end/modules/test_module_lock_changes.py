@@ -23,7 +23,7 @@ from end_to_end.support.repositories.pull_requests import PullRequest
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 
-from lockwarden.core.modules.model.module_lock import read_module_lock
+from lockwarden.core.review.modules.model.module_lock import read_module_lock
 from lockwarden.demo.world import Response
 
 FIRST, SECOND = {"main.tf": b"# one\n"}, {"main.tf": b"# two\n"}
@@ -330,7 +330,7 @@ def test_maintenance_page_is_not_pinned_and_does_not_pass(sources: Sources, tree
 
 
 def test_large_module_is_locked_by_its_revision(tree: PullRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("lockwarden.core.module_audit.entries.MAX_FILES", 0)
+    monkeypatch.setattr("lockwarden.core.audit.modules.entries.MAX_FILES", 0)
     relock(tree)
     (entry,) = read_module_lock((tree.folder / LOCK).read_bytes()).modules
     assert (bool(entry.revision), entry.files) == (True, ())

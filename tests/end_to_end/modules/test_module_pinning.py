@@ -11,9 +11,9 @@ from msgspec.structs import replace
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 
-from lockwarden.core.module_audit.listing import list_modules
-from lockwarden.core.module_audit.pin import pin_calls, save_pins
-from lockwarden.core.modules.model.resolution import Resolved
+from lockwarden.core.audit.modules.listing import list_modules
+from lockwarden.core.audit.modules.pin import pin_calls, save_pins
+from lockwarden.core.review.modules.model.resolution import Resolved
 from lockwarden.core.values.errors import FileChangedError
 from lockwarden.demo.world import Response
 

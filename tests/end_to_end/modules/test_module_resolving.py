@@ -14,11 +14,11 @@ from servers.https import ConnectionFault, FaultMode, HttpsServer
 from servers.installed import Lockwarden
 from servers.oci_registry import compute_oci_digest
 
+from lockwarden.core.audit.modules.files import ModuleFilesOnDisk
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
-from lockwarden.core.module_audit.files import ModuleFilesOnDisk
-from lockwarden.core.modules.model.resolution import Unresolved
+from lockwarden.core.review.modules.model.resolution import Unresolved
 from lockwarden.core.system.environment import get_utc_now
 from lockwarden.demo.world import Response
 

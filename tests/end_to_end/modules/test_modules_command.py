@@ -8,7 +8,7 @@ from builders.schema import violations
 from msgspec.structs import replace
 from servers.installed import Lockwarden
 
-from lockwarden.core.modules.model import reading
+from lockwarden.core.review.modules.model import reading
 
 SCHEMA = json.loads((Path(__file__).parents[3] / "docs" / "modules.schema.json").read_text(encoding="utf-8"))
 COMMIT = "0123456789abcdef0123456789abcdef01234567"

@@ -7,7 +7,7 @@ from end_to_end.support.modules.module_checks import LOCK, edit_locked_files
 from end_to_end.support.modules.module_team import FROM_CHANGE, list_problems, registry_call, summarize
 from fakes.git_commands import git
 
-from lockwarden.core.module_audit import listing
+from lockwarden.core.audit.modules import listing
 
 EXACT, RANGE, PARENT = registry_call("vpc"), registry_call("vpc", "~> 1.0"), registry_call("eks")
 

@@ -19,7 +19,7 @@ from servers.installed import Lockwarden
 from servers.proxy import LOST_HANDSHAKE, run_proxy
 from servers.socks import run_socks_proxy
 
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.demo.world import Response
 
 

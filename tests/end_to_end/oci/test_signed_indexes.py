@@ -15,7 +15,7 @@ from servers.https import HttpsServer
 from servers.installed import Lockwarden
 from servers.oci_registry import Registry
 
-from lockwarden.core.signing.cosign import keyless as by_identity
+from lockwarden.core.authentication.cosign import keyless as by_identity
 from lockwarden.demo.releases import Release
 
 PATTERN = "signed/{namespace}/{type}"

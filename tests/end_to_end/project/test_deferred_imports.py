@@ -60,7 +60,7 @@ def test_check_verifies_over_https_and_runs_nothing_from_the_checkout(project: P
     assert project.list_downloads()
 
 
-@pytest.mark.parametrize("module", ["httpcore", "lockwarden.core.signatures.verify"])
+@pytest.mark.parametrize("module", ["httpcore", "lockwarden.core.authentication.gpg.verify"])
 def test_import_error_is_reported(module: str, project: Project) -> None:
     result = run(project, sys.executable, "-c", f"import sys; sys.modules[{module!r}] = None\n{START}", "check")
     assert result.returncode == 2

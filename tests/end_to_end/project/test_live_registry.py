@@ -100,7 +100,7 @@ def run_script(project, key_maker, key, tmp_path):
         # No test can sign with the real official keys.
         if fault != "other signer":
             (tmp_path / "sitecustomize.py").write_text(
-                "from lockwarden.core.values.official_keys import OFFICIAL_KEYS, OfficialKey\n"
+                "from lockwarden.core.authentication.keys.official import OFFICIAL_KEYS, OfficialKey\n"
                 f"OFFICIAL_KEYS.update(dict.fromkeys(OFFICIAL_KEYS, OfficialKey('Test', '{key.fingerprint}')))\n"
             )
         environment = {**project.lockwarden.environment, "PYTHONPATH": str(tmp_path), **variables}

@@ -26,7 +26,7 @@ from builders.registry_metadata import (
 from end_to_end.support.registries.registry_runs import JOURNAL, RegistryRun
 from servers.https import ConnectionFault, FaultMode
 
-from lockwarden.core.backfill.journals import JournalWriter
+from lockwarden.core.extras.backfill.journals import JournalWriter
 from lockwarden.demo.world import Response
 
 STORAGE_HOST = "storage.example.test"

@@ -12,8 +12,8 @@ from servers.https import HttpsServer, make_world_handler
 from servers.installed import COMMAND_TIMEOUT, PROGRAM, Lockwarden
 from servers.terminal import run_in_terminal
 
-from lockwarden.core.registry_metadata.journal_lines import JournalLine, State, Subject, encode_journal_line
-from lockwarden.core.registry_metadata.model import compute_package_key
+from lockwarden.core.extras.backfill.metadata.journal_lines import JournalLine, State, Subject, encode_journal_line
+from lockwarden.core.extras.backfill.metadata.model import compute_package_key
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.packages import DemoPackage
 from lockwarden.demo.releases import sign_release

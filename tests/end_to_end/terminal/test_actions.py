@@ -15,7 +15,7 @@ from fakes.driver import Driver
 from fakes.git_commands import git
 from tiers import report_missing_tool
 
-from lockwarden.core.fix.versions.version_choices import Obstacle
+from lockwarden.core.commands.repair_plans.versions.version_choices import Obstacle
 from lockwarden.core.values import ProblemCode, ProviderAddress
 from lockwarden.demo.world import Response
 from lockwarden.tui.review.fix_preview import FixScreen

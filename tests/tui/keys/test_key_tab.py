@@ -21,9 +21,9 @@ from fakes.pull_request import (
 from fakes.releases import DIRECT, FINGERPRINT, MIRROR, absent, audit, silent
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 from lockwarden.core.values.errors import FileChangedError
-from lockwarden.core.values.signing_keys import SignatureState
 from lockwarden.tui.screens.confirm import ConfirmScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.state.review_state import Tab

@@ -12,10 +12,10 @@ from contract.signatures.gpg_keyring import DOCUMENT, NOW, GpgKeyring, Key
 from fakes.releases import DIRECT, audit, release
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceResult
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.authentication.keys.signing_keys import Conclusion, ConclusionKind
 from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
-from lockwarden.core.signatures.verify import SignatureVerifier
-from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind
 from lockwarden.tui.keys.render import render_key_detail, render_unknown_issuer_detail
 
 RELEASE = release("registry.opentofu.org/acme/widget", "1.0.0")

@@ -23,9 +23,9 @@ from fakes.modules import (
 )
 from msgspec.structs import replace
 
-from lockwarden.core.module_audit.resolve import ResolveProgress
-from lockwarden.core.modules.model.listing import ModuleListing
-from lockwarden.core.modules.model.resolution import Resolved
+from lockwarden.core.audit.modules.resolve import ResolveProgress
+from lockwarden.core.review.modules.model.listing import ModuleListing
+from lockwarden.core.review.modules.model.resolution import Resolved
 from lockwarden.tui.modules.screen import ModulesScreen
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen

@@ -8,8 +8,8 @@ from fakes.lock_files import MADE_UP
 from fakes.pull_request import ANVIL, GAUGE, KILN, UNPUBLISHED_H1, build_change_store, change_app, record
 from textual.widgets import Input
 
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.tui.render import styles as looks
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.approval import ApprovalScreen

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
+from lockwarden.core.authentication.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.download_records import DownloadOutcome, DownloadRecord
 from lockwarden.core.review.rereleases.model import Rerelease

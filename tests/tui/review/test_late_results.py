@@ -5,7 +5,7 @@ from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, NULL, PLANTED, RELAY, every_verdict
 from fakes.many_files import FilesOnDisk, drop_the_planted_hash, files_app, repository
 
-from lockwarden.core.evidence.events import ProviderAudited
+from lockwarden.core.authentication.evidence.events import ProviderAudited
 from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.review.detail_screen import DetailScreen

@@ -6,14 +6,14 @@ import pytest
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import MAX_BYTES, NO_APPROVALS, Approvals, ApprovalSignature
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.hcl.diagnostics import MAX_DIAGNOSTICS
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
+from lockwarden.core.terraform.hcl.diagnostics import MAX_DIAGNOSTICS
+from lockwarden.core.trust.approvals.model import MAX_BYTES, NO_APPROVALS, Approvals, ApprovalSignature
+from lockwarden.core.trust.approvals.read import read_approvals
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, InputError
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.signature_schemes import SignatureScheme
 from lockwarden.core.values.versions import Version
 
 H1 = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="

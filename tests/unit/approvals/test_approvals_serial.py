@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 from builders.sample_approval import APPROVAL, BLOCK
 
-from lockwarden.core.approvals.model import NO_APPROVALS
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.record import HEADER, append_approval
-from lockwarden.core.approvals.serial import set_serial
+from lockwarden.core.trust.approvals.model import NO_APPROVALS
+from lockwarden.core.trust.approvals.read import read_approvals
+from lockwarden.core.trust.approvals.record import HEADER, append_approval
+from lockwarden.core.trust.approvals.serial import set_serial
 from lockwarden.core.values.errors import InputError, OwnFileEditError
 from lockwarden.core.workspace.files.approvals_signing import prepare_signing
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from lockwarden.core.approvals.read import peek_serial, read_approvals
-from lockwarden.core.approvals.serial import set_serial
+from lockwarden.core.trust.approvals.read import peek_serial, read_approvals
+from lockwarden.core.trust.approvals.serial import set_serial
 from lockwarden.core.values.errors import ApprovalsError
 
 LOW, HIGH = b"document {\n  serial = 1\n}\n", b"document {\n  serial = 12\n}\n"

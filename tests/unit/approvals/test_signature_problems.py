@@ -3,16 +3,16 @@
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals, DocumentVerdict
-from lockwarden.core.approvals.signature_problems import (
+from lockwarden.core.authentication.keys.schemes import EvidenceState, SignatureScheme
+from lockwarden.core.authentication.ssh.allowed_signers import AllowedSigners, IgnoredLine
+from lockwarden.core.trust.approvals.model import Approvals, DocumentVerdict
+from lockwarden.core.trust.approvals.signature_problems import (
     report_approval_signature,
     report_signed_approvals,
     report_unsigned_approvals,
 )
-from lockwarden.core.policy.model import Policy
-from lockwarden.core.signing.ssh.allowed_signers import AllowedSigners, IgnoredLine
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 
 APPROVALS = Approvals(path="approvals.hcl")
 GOOD = DocumentVerdict(

@@ -8,12 +8,12 @@ from builders.document_signing import NAMESPACE, Minisigner, Signer, all_signers
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals, DocumentVerdict
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.signed_approvals import verify_approvals_signature
-from lockwarden.core.policy.model import NO_POLICY, Policy, combine_policies
-from lockwarden.core.policy.read import read_policy
-from lockwarden.core.values.signature_schemes import EvidenceState
+from lockwarden.core.authentication.keys.schemes import EvidenceState
+from lockwarden.core.trust.approvals.model import Approvals, DocumentVerdict
+from lockwarden.core.trust.approvals.read import read_approvals
+from lockwarden.core.trust.approvals.signed_approvals import verify_approvals_signature
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy, combine_policies
+from lockwarden.core.trust.policy.read import read_policy
 
 ADA, EVE = ed25519(), ed25519(bytes(32))
 NOW = datetime(2026, 6, 1, tzinfo=UTC)

@@ -2,8 +2,8 @@
 
 import pytest
 
-from lockwarden.core.approvals.verdicts import ApprovalVerdict, VerdictKind
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict, VerdictKind
 
 
 @pytest.mark.parametrize(

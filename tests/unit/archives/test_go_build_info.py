@@ -10,11 +10,11 @@ from builders.memory import MIB, assert_peak_memory
 from builders.zips import Entry, Zip
 from msgspec.structs import replace
 
-from lockwarden.core.archives.go_build_info import MAX_TABLE_SIZE, read_go_build
-from lockwarden.core.archives.writable_data import HEADERS_SIZE, find_writable_data
-from lockwarden.core.cache.unpacked_packages import inspect_directory
-from lockwarden.core.compare.package_builds import read_directory_build
-from lockwarden.core.compare.package_trees import inspect_package_path
+from lockwarden.core.audit.packages.builds import read_directory_build
+from lockwarden.core.audit.packages.trees import inspect_package_path
+from lockwarden.core.authentication.archives.go_build_info import MAX_TABLE_SIZE, read_go_build
+from lockwarden.core.authentication.archives.writable_data import HEADERS_SIZE, find_writable_data
+from lockwarden.core.sources.cache.unpacked_packages import inspect_directory
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.go_builds import MissingBuild
 from lockwarden.demo.builds import encode_build_info

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 from builders.tables import table
 
-from lockwarden.core.archives.programs import program_kind
-from lockwarden.core.compare import package_trees
-from lockwarden.core.compare.package_trees import inspect_package_path
+from lockwarden.core.audit.packages import trees as package_trees
+from lockwarden.core.audit.packages.trees import inspect_package_path
+from lockwarden.core.authentication.archives.programs import program_kind
 from lockwarden.core.values.errors import ArchiveError
 
 PROGRAM = "terraform-provider-x_v1.0.0"

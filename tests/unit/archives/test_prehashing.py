@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 from builders.zips import Entry, Zip, plain
 
-from lockwarden.core.archives.content import HashedRanges
-from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
-from lockwarden.core.archives.inspection import inspect_open_archive
-from lockwarden.core.archives.prehashing import Prehasher
-from lockwarden.core.cache.package_files import READ_SIZE, IncomingFile
+from lockwarden.core.authentication.archives.content import HashedRanges
+from lockwarden.core.authentication.archives.facts import ArchiveFacts, ArchiveLimits
+from lockwarden.core.authentication.archives.inspection import inspect_open_archive
+from lockwarden.core.authentication.archives.prehashing import Prehasher
+from lockwarden.core.sources.cache.package_files import READ_SIZE, IncomingFile
 from lockwarden.core.values.errors import ArchiveError
 
 LIMITS = ArchiveLimits()
@@ -93,7 +93,7 @@ def test_limits_apply_during_the_download(limits: ArchiveLimits, tmp_path: Path)
 def test_large_download_is_inflated_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     content = random.Random(0).randbytes(12 * READ_SIZE)
     data = build_zip({NAME: content})
-    monkeypatch.delattr("lockwarden.core.archives.content.read_member")
+    monkeypatch.delattr("lockwarden.core.authentication.archives.content.read_member")
     incoming = IncomingFile(tmp_path, LIMITS)
     for offset in range(0, len(data), READ_SIZE):
         incoming.add(data[offset : offset + READ_SIZE])

@@ -10,7 +10,7 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.client_configuration import ClientConfiguration
 from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.source_selection.configured_sources import ORIGINS
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
 
 
 def build_runtime(directory, name):

@@ -13,18 +13,22 @@ from builders.memory import MIB, assert_peak_memory
 from builders.registry_metadata import FakeTarget, Registry, target
 from builders.tables import table
 
-from lockwarden.core.backfill import apply as applying
-from lockwarden.core.backfill.apply import apply_journal
-from lockwarden.core.backfill.audit import MetadataAudit
-from lockwarden.core.backfill.cluster.runner import _Batch, _validate_response
-from lockwarden.core.backfill.journals import JournalWriter, read_journals, reject_tracked_journal
-from lockwarden.core.backfill.metadata_files import find_metadata_files, read_metadata_bytes, replace_metadata_file
-from lockwarden.core.backfill.pipeline import MayBegin, OnLine
-from lockwarden.core.backfill.runner import BackfillProgress, RunBudget, run_backfill
-from lockwarden.core.registry_metadata.journal_lines import JournalLine, State, encode_journal_line, read_journal
-from lockwarden.core.registry_metadata.model import compute_package_key, read_metadata
-from lockwarden.core.registry_metadata.plan import PlannedPackage, Planner
-from lockwarden.core.registry_metadata.spans import locate_metadata_spans
+from lockwarden.core.extras.backfill import apply as applying
+from lockwarden.core.extras.backfill.apply import apply_journal
+from lockwarden.core.extras.backfill.audit import MetadataAudit
+from lockwarden.core.extras.backfill.cluster.runner import _Batch, _validate_response
+from lockwarden.core.extras.backfill.journals import JournalWriter, read_journals, reject_tracked_journal
+from lockwarden.core.extras.backfill.metadata.journal_lines import JournalLine, State, encode_journal_line, read_journal
+from lockwarden.core.extras.backfill.metadata.model import compute_package_key, read_metadata
+from lockwarden.core.extras.backfill.metadata.plan import PlannedPackage, Planner
+from lockwarden.core.extras.backfill.metadata.spans import locate_metadata_spans
+from lockwarden.core.extras.backfill.metadata_files import (
+    find_metadata_files,
+    read_metadata_bytes,
+    replace_metadata_file,
+)
+from lockwarden.core.extras.backfill.pipeline import MayBegin, OnLine
+from lockwarden.core.extras.backfill.runner import BackfillProgress, RunBudget, run_backfill
 from lockwarden.core.values.errors import FileChangedError, InputError, MetadataError, ToolError
 
 

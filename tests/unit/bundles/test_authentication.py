@@ -6,14 +6,14 @@ import pytest
 from builders.document_signing import Signer, ecdsa, ed25519, security_key
 from builders.tables import table
 
-from lockwarden.core.bundles.authentication import (
+from lockwarden.core.audit.bundles.authentication import (
     NAMESPACE,
     BundleAuthentication,
     authenticate_bundle,
     check_bundle_age,
     exceeds_max_age,
 )
-from lockwarden.core.signing.ssh.allowed_signers import AllowedSigners, read_allowed_signers
+from lockwarden.core.authentication.ssh.allowed_signers import AllowedSigners, read_allowed_signers
 from lockwarden.core.values.errors import InputError
 
 DATA = b"evidence"

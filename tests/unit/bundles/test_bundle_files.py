@@ -13,9 +13,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from lockwarden.core.bundles import archive
-from lockwarden.core.bundles.archive import BundleTooLargeError, encode_bundle, read_bundle
-from lockwarden.core.bundles.model import (
+from lockwarden.core.audit.bundles import archive
+from lockwarden.core.audit.bundles.archive import BundleTooLargeError, encode_bundle, read_bundle
+from lockwarden.core.audit.bundles.model import (
     SCHEMA,
     BundleRecord,
     DocumentRecord,
@@ -23,7 +23,7 @@ from lockwarden.core.bundles.model import (
     PlatformsRecord,
     ResponseRecord,
 )
-from lockwarden.core.bundles.replay import Replayer
+from lockwarden.core.audit.bundles.replay import Replayer
 from lockwarden.core.values.errors import InputError
 
 BODY = b'{"versions": []}'

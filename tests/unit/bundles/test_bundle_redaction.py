@@ -3,7 +3,7 @@
 import pytest
 from builders.tables import table
 
-from lockwarden.core.bundles.redaction import (
+from lockwarden.core.audit.bundles.redaction import (
     SecretMatcher,
     assign_redacted_urls,
     extract_url_secrets,

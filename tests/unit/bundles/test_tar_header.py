@@ -2,7 +2,7 @@
 
 import hashlib
 
-from lockwarden.core.bundles.archive import _encode_member
+from lockwarden.core.audit.bundles.archive import _encode_member
 
 
 def test_members_match_the_released_encoding() -> None:

@@ -5,9 +5,9 @@ import dataclasses
 import pytest
 from msgspec.structs import replace
 
-from lockwarden.core.archives.facts import ArchiveFacts
-from lockwarden.core.cache.hashed_packages import HashedPackages, MirrorDownload, MirrorRequest
-from lockwarden.core.cache.package_metadata import InspectedPackage
+from lockwarden.core.authentication.archives.facts import ArchiveFacts
+from lockwarden.core.sources.cache.hashed_packages import HashedPackages, MirrorDownload, MirrorRequest
+from lockwarden.core.sources.cache.package_metadata import InspectedPackage
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 
 ZH, OTHER_ZH = (Hash.parse("zh:" + digit * 64) for digit in "12")

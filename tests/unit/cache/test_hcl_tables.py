@@ -10,8 +10,8 @@ import pytest
 from hcl2.postlexer import PostLexer
 from lark import Lark
 
-from lockwarden.core.cache.hcl_tables import ParserTableCache, remove_parser_tables
-from lockwarden.core.cache.user_key import UserKey
+from lockwarden.core.sources.cache.hcl_tables import ParserTableCache, remove_parser_tables
+from lockwarden.core.sources.cache.user_key import UserKey
 
 TEXT = 'a = 1\nprovider "x" {\n  b = ["c", d.e, f(1)]\n  g = "h ${i} j"\n}\n'
 SMALL = Lark('start: (NAME "=" NAME)*\nNAME: /[a-z]+/\n%ignore " "', parser="lalr", postlex=PostLexer())

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from lockwarden.core.cache.package_files import MIN_FREE_DISK, evict
-from lockwarden.core.cache.size_limit import parse_cache_size
+from lockwarden.core.sources.cache.package_files import MIN_FREE_DISK, evict
+from lockwarden.core.sources.cache.size_limit import parse_cache_size
 from lockwarden.core.values.errors import InputError
 
 

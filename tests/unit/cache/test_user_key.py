@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cache.user_key import UserKey, diagnose_key
+from lockwarden.core.sources.cache.user_key import UserKey, diagnose_key
 
 
 def load_key(path: Path) -> UserKey:

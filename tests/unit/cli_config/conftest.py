@@ -4,11 +4,11 @@ from collections.abc import Callable, Mapping
 
 import pytest
 
-from lockwarden.core.cli_config.merging import merge_settings
-from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics, IgnoredSetting
-from lockwarden.core.cli_config.parser.file_settings import read_settings
-from lockwarden.core.cli_config.parser.reading import parse_config_file
-from lockwarden.core.cli_config.parser.settings import CliConfig, FileSettings
+from lockwarden.core.sources.cli_config.merging import merge_settings
+from lockwarden.core.sources.cli_config.parser.diagnostics import ConfigurationDiagnostics, IgnoredSetting
+from lockwarden.core.sources.cli_config.parser.file_settings import read_settings
+from lockwarden.core.sources.cli_config.parser.reading import parse_config_file
+from lockwarden.core.sources.cli_config.parser.settings import CliConfig, FileSettings
 from lockwarden.core.values.diagnostics import Diagnostic
 
 ReadConfig = Callable[..., CliConfig]

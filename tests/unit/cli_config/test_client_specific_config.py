@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cli_config.describe_methods import describe_selection
-from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.method_selection import resolve_installation
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
-from lockwarden.core.cli_config.parser.settings import CliConfig
+from lockwarden.core.sources.cli_config.describe_methods import describe_selection
+from lockwarden.core.sources.cli_config.loading import load_cli_config
+from lockwarden.core.sources.cli_config.method_selection import resolve_installation
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.platforms import Platform

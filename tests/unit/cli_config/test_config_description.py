@@ -5,13 +5,13 @@ import json
 from collections.abc import Callable
 from pathlib import Path
 
-from lockwarden.core.cli_config.credentials.docker_files import parse_docker_file
-from lockwarden.core.cli_config.credentials.oci_credentials import ContainerFiles
-from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
-from lockwarden.core.cli_config.credentials.tokens import TokenStore
-from lockwarden.core.cli_config.describe import DescribedLine, ResolvedConfig, Section, describe_config
-from lockwarden.core.cli_config.method_selection import build_implied_installation
-from lockwarden.core.cli_config.parser.settings import CliConfig
+from lockwarden.core.sources.cli_config.credentials.docker_files import parse_docker_file
+from lockwarden.core.sources.cli_config.credentials.oci_credentials import ContainerFiles
+from lockwarden.core.sources.cli_config.credentials.service_helpers import HelperProgram
+from lockwarden.core.sources.cli_config.credentials.tokens import TokenStore
+from lockwarden.core.sources.cli_config.describe import DescribedLine, ResolvedConfig, Section, describe_config
+from lockwarden.core.sources.cli_config.method_selection import build_implied_installation
+from lockwarden.core.sources.cli_config.parser.settings import CliConfig
 
 ReadConfig = Callable[..., CliConfig]
 SECRET = "hidden"

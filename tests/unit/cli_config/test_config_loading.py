@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cli_config.credentials.oci_credentials import read_container_files
-from lockwarden.core.cli_config.loading import MAX_FILES, load_cli_config
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
-from lockwarden.core.cli_config.parser.reading import MAX_BYTES
-from lockwarden.core.cli_config.parser.settings import CliConfig
+from lockwarden.core.sources.cli_config.credentials.oci_credentials import read_container_files
+from lockwarden.core.sources.cli_config.loading import MAX_FILES, load_cli_config
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.parser.reading import MAX_BYTES
+from lockwarden.core.sources.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.errors import CliConfigError
 from lockwarden.core.values.platforms import Platform
 

@@ -6,7 +6,7 @@ from pathlib import PurePath
 import pytest
 from builders.tables import table
 
-from lockwarden.core.cli_config.parser.locations import (
+from lockwarden.core.sources.cli_config.parser.locations import (
     ClientEnvironment,
     list_container_auth_files,
     list_helper_directories,

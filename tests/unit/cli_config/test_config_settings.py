@@ -6,10 +6,10 @@ from collections.abc import Callable
 import pytest
 from builders.tables import table
 
-from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
-from lockwarden.core.cli_config.parser.file_settings import read_settings
-from lockwarden.core.cli_config.parser.reading import parse_config_file
-from lockwarden.core.cli_config.parser.settings import CliConfig
+from lockwarden.core.sources.cli_config.parser.diagnostics import ConfigurationDiagnostics
+from lockwarden.core.sources.cli_config.parser.file_settings import read_settings
+from lockwarden.core.sources.cli_config.parser.reading import parse_config_file
+from lockwarden.core.sources.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import CliConfigError

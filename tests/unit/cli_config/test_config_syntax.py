@@ -5,11 +5,11 @@ import json
 import pytest
 from builders.tables import table
 
-from lockwarden.core.cli_config.parser import json_grammar
-from lockwarden.core.cli_config.parser.reading import MAX_BYTES, parse_config_file
-from lockwarden.core.hcl import lexer as words
-from lockwarden.core.hcl.parser import MAX_DEPTH
-from lockwarden.core.hcl.syntax import HclBody, HclItem, HclList, Literal, LiteralKind, SyntaxProblem, Value
+from lockwarden.core.sources.cli_config.parser import json_grammar
+from lockwarden.core.sources.cli_config.parser.reading import MAX_BYTES, parse_config_file
+from lockwarden.core.terraform.hcl import lexer as words
+from lockwarden.core.terraform.hcl.parser import MAX_DEPTH
+from lockwarden.core.terraform.hcl.syntax import HclBody, HclItem, HclList, Literal, LiteralKind, SyntaxProblem, Value
 
 
 def simplify_value(value: Value) -> object:

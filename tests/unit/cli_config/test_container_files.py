@@ -5,9 +5,9 @@ from pathlib import Path, PurePath, PurePosixPath
 
 import pytest
 
-from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore
-from lockwarden.core.cli_config.parser.files import FilesOnDisk
-from lockwarden.core.cli_config.parser.settings import BasicCredential, CliConfig
+from lockwarden.core.sources.cli_config.credentials.oci_credentials import OciCredentialStore
+from lockwarden.core.sources.cli_config.parser.files import FilesOnDisk
+from lockwarden.core.sources.cli_config.parser.settings import BasicCredential, CliConfig
 from lockwarden.core.values.errors import NoAnswerError
 
 ReadConfig = Callable[..., CliConfig]

@@ -8,9 +8,9 @@ import pytest
 
 from lockwarden.core.audit.settings import client_configuration as operator_configuration
 from lockwarden.core.audit.settings.client_configuration import ClientConfiguration
-from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore
-from lockwarden.core.cli_config.credentials.stores import create_oci_credential_store
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.credentials.oci_credentials import OciCredentialStore
+from lockwarden.core.sources.cli_config.credentials.stores import create_oci_credential_store
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
 
 WAIT = 0.05
 """Seconds to wait for a second thread to enter the store factory."""

@@ -5,8 +5,8 @@ from collections.abc import Callable, Mapping
 import pytest
 from builders.tables import table
 
-from lockwarden.core.cli_config.credentials.tokens import TokenSource, TokenStore, parse_token_variable
-from lockwarden.core.cli_config.parser.settings import CliConfig
+from lockwarden.core.sources.cli_config.credentials.tokens import TokenSource, TokenStore, parse_token_variable
+from lockwarden.core.sources.cli_config.parser.settings import CliConfig
 from lockwarden.core.values.errors import NoAnswerError, Stage
 from lockwarden.core.values.secret import Secret
 

@@ -6,15 +6,15 @@ from pathlib import Path, PurePosixPath
 import pytest
 from msgspec.structs import replace
 
-from lockwarden.core.cli_config.describe import match_methods
-from lockwarden.core.cli_config.method_selection import (
+from lockwarden.core.sources.cli_config.describe import match_methods
+from lockwarden.core.sources.cli_config.method_selection import (
     build_implied_installation,
     contains_provider,
     resolve_installation,
     serves_provider,
 )
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
-from lockwarden.core.cli_config.parser.settings import CliConfig, Direct, FilesystemMirror
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.parser.settings import CliConfig, Direct, FilesystemMirror
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 

@@ -4,7 +4,7 @@ import base64
 
 import pytest
 
-from lockwarden.core.cli_config.credentials.netrc import parse_netrc
+from lockwarden.core.sources.cli_config.credentials.netrc import parse_netrc
 
 
 @pytest.mark.parametrize(

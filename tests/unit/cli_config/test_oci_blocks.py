@@ -4,10 +4,10 @@ from collections.abc import Callable
 
 import pytest
 
-from lockwarden.core.cli_config.parser.diagnostics import ConfigurationDiagnostics
-from lockwarden.core.cli_config.parser.oci_blocks import read_oci_defaults
-from lockwarden.core.cli_config.parser.reading import parse_config_file
-from lockwarden.core.cli_config.parser.settings import (
+from lockwarden.core.sources.cli_config.parser.diagnostics import ConfigurationDiagnostics
+from lockwarden.core.sources.cli_config.parser.oci_blocks import read_oci_defaults
+from lockwarden.core.sources.cli_config.parser.reading import parse_config_file
+from lockwarden.core.sources.cli_config.parser.settings import (
     BasicCredential,
     CliConfig,
     HelperCredential,

@@ -8,15 +8,15 @@ from typing import Any
 import pytest
 from builders.tables import table
 
-from lockwarden.core.cli_config.credentials.docker_files import DockerFile, DockerFileError, parse_docker_file
-from lockwarden.core.cli_config.credentials.oci_selection import (
+from lockwarden.core.sources.cli_config.credentials.docker_files import DockerFile, DockerFileError, parse_docker_file
+from lockwarden.core.sources.cli_config.credentials.oci_selection import (
     MalformedEntry,
     MalformedEntryError,
     OciCandidate,
     iter_candidates,
     select_candidate,
 )
-from lockwarden.core.cli_config.parser.settings import BasicCredential, CliConfig, HelperCredential
+from lockwarden.core.sources.cli_config.parser.settings import BasicCredential, CliConfig, HelperCredential
 
 ReadConfig = Callable[..., CliConfig]
 DOMAIN, REPOSITORY = "r.test:5000", "team/x/plain"

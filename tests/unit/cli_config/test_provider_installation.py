@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
-from lockwarden.core.cli_config.parser.settings import (
+from lockwarden.core.sources.cli_config.parser.settings import (
     CliConfig,
     Direct,
     FilesystemMirror,

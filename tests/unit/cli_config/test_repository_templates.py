@@ -3,8 +3,8 @@
 import pytest
 from builders.tables import table
 
-from lockwarden.core.cli_config.parser.repositories import RepositoryAddressError, RepositoryPrefix
-from lockwarden.core.cli_config.parser.templates import TemplateProblem, parse_template
+from lockwarden.core.sources.cli_config.parser.repositories import RepositoryAddressError, RepositoryPrefix
+from lockwarden.core.sources.cli_config.parser.templates import TemplateProblem, parse_template
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.provider_patterns import ProviderPattern

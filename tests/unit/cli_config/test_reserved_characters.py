@@ -2,7 +2,7 @@
 
 import pytest
 
-from lockwarden.core.hcl.lexer import HclScanner, HclTokenKind, SyntaxProblem
+from lockwarden.core.terraform.hcl.lexer import HclScanner, HclTokenKind, SyntaxProblem
 
 
 @pytest.mark.parametrize("character", ["\0", "\ue123", "\udc80"], ids=ascii)

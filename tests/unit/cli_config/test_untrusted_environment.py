@@ -5,19 +5,19 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cli_config.base_guards import (
+from lockwarden.core.audit.settings.base_guards import (
     check_source_path,
     check_user_site,
     remove_untrusted_mirrors,
     sanitize_environment,
 )
-from lockwarden.core.cli_config.method_selection import build_implied_installation
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
-from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, ProviderInstallation
-from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
+from lockwarden.core.sources.cli_config.method_selection import build_implied_installation
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.parser.settings import Direct, FilesystemMirror, ProviderInstallation
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.origins import BY_DEFAULT
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.workspace.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 
 
 @pytest.fixture

@@ -23,24 +23,25 @@ from builders.run_results import locked
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.compare.registry_comparison import (
+from lockwarden.core.authentication.evidence.observations import Observation
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.extras.compare.registry_comparison import (
     ComparedFile,
     Likeness,
     PackageComparison,
     RegistryComparison,
     compare_registries,
 )
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.observations import Observation
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.addresses import Hostname
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem import Problem
 
 OTHER = replace(ADDRESS, hostname=Hostname.parse("other.example.test"))
 AMD = (zh("linux_amd64"), h1("linux_amd64"))

@@ -14,12 +14,12 @@ from builders.reviews import HEADER, entry_text, review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.conflicts.merge import MergeChoices, VersionPreference, parse_merge_choices
-from lockwarden.core.conflicts.resolution import resolve_conflict, validate_merge_choices
-from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
+from lockwarden.core.extras.conflicts.merge import MergeChoices, VersionPreference, parse_merge_choices
+from lockwarden.core.extras.conflicts.resolution import resolve_conflict, validate_merge_choices
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.gate.model import RefusalKind
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.versions import Version

@@ -10,12 +10,12 @@ from builders.schema import find_schema_errors
 from msgspec import json
 from msgspec.structs import replace
 
-from lockwarden.core.conflicts import json_report as json_resolution_module
-from lockwarden.core.conflicts.json_report import ResolvedFileJson, render_resolution_json
-from lockwarden.core.conflicts.text_report import convert_to_result, render_resolution_text
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.extras.conflicts import json_report as json_resolution_module
+from lockwarden.core.extras.conflicts.json_report import ResolvedFileJson, render_resolution_json
+from lockwarden.core.extras.conflicts.text_report import convert_to_result, render_resolution_text
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 

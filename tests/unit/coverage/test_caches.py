@@ -5,9 +5,9 @@ from builders.audits import DARWIN, LINUX, h1, make_source_result, package, zh
 from builders.coverage import ACCEPTED, ANYTHING, CACHE, INSTALLED, REFUSED, cell, folder, unhashed
 from msgspec.structs import replace
 
-from lockwarden.core.coverage.outcomes import CoverageOutcome, Installability
-from lockwarden.core.evidence.observations import Basis
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.observations import Basis
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
+from lockwarden.core.review.coverage.outcomes import CoverageOutcome, Installability
 
 SKIPPED = CoverageOutcome.PASSED_OVER
 BOTH_CACHES = pytest.mark.parametrize("source", [CACHE, INSTALLED], ids=lambda source: source.kind)

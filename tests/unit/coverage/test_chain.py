@@ -21,12 +21,13 @@ from builders.run_results import locked
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
-from lockwarden.core.coverage.matrix import CoverageMatrix
-from lockwarden.core.coverage.outcomes import Installability
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceRef, SourceResult, Unlisted
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceRef, SourceResult, Unlisted
+from lockwarden.core.review.coverage.chain import ChainVerdict, evaluate_install_chain
+from lockwarden.core.review.coverage.matrix import CoverageMatrix
+from lockwarden.core.review.coverage.outcomes import Installability
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import Stage
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 

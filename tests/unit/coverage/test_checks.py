@@ -6,7 +6,7 @@ from builders.coverage import MALFORMED_H1, MALFORMED_ZH, UNKNOWN_SCHEME
 from builders.run_results import locked
 from builders.tables import table
 
-from lockwarden.core.coverage.checks import NO_HASHES, AllowedHashes, HashCheck, PackageShape
+from lockwarden.core.review.coverage.checks import NO_HASHES, AllowedHashes, HashCheck, PackageShape
 from lockwarden.core.values.hashes import Hash
 
 KNOWN = frozenset({zh("a"), h1("a")})

@@ -34,9 +34,9 @@ from builders.coverage import (
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.coverage.outcomes import CoverageOutcome, Installability
-from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.observations import ListShape
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceRef, SourceResult
+from lockwarden.core.review.coverage.outcomes import CoverageOutcome, Installability
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash

@@ -17,9 +17,9 @@ from builders.audits import (
 from builders.coverage import CACHE, archive, folder
 from builders.run_results import locked
 
-from lockwarden.core.coverage.matrix import CoverageMatrix, collect_release_platforms
-from lockwarden.core.coverage.outcomes import CoverageOutcome, Installability
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.review.coverage.matrix import CoverageMatrix, collect_release_platforms
+from lockwarden.core.review.coverage.outcomes import CoverageOutcome, Installability
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

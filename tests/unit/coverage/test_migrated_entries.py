@@ -5,8 +5,8 @@ from builders.audits import LINUX
 from builders.reviews import entry
 from msgspec.structs import replace
 
-from lockwarden.core.coverage.cells import add_readonly_note
-from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
+from lockwarden.core.review.coverage.cells import add_readonly_note
+from lockwarden.core.review.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.values.addresses import ProviderAddress
 
 OTHER = ProviderAddress.parse("registry.opentofu.org/hashicorp/null")

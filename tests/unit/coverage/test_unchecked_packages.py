@@ -31,9 +31,9 @@ from builders.coverage import (
 )
 from builders.tables import table
 
-from lockwarden.core.coverage.outcomes import CoverageOutcome, Installability
-from lockwarden.core.evidence.observations import Basis, ListShape, Observation
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.observations import Basis, ListShape, Observation
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, SourceRef, SourceResult
+from lockwarden.core.review.coverage.outcomes import CoverageOutcome, Installability
 from lockwarden.core.values.hashes import Hash
 
 UNKNOWN = CoverageOutcome.UNKNOWN

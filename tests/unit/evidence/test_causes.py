@@ -3,12 +3,12 @@
 import pytest
 from builders.audits import LINUX, ORIGIN, audit, h1, make_source_result, origin_with, package, zh
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
-from lockwarden.core.lockfile.summaries import LockFileSummary
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import evaluate_locked_hash
+from lockwarden.core.terraform.lockfile.summaries import LockFileSummary
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode

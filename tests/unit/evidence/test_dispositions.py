@@ -3,15 +3,15 @@
 from builders.audits import DARWIN, FINGERPRINT, LINUX, computed, listed, reported, signed, trusted
 from builders.tables import table
 
-from lockwarden.core.evidence.dispositions import (
+from lockwarden.core.authentication.evidence.dispositions import (
     EMPTY_DISPOSITION,
     HashDisposition,
     Summary,
     merge_observations,
     summarize,
 )
-from lockwarden.core.evidence.observations import Observation
-from lockwarden.core.values.signing_keys import SignatureState
+from lockwarden.core.authentication.evidence.observations import Observation
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 
 KEY_ID = FINGERPRINT[-16:]
 

@@ -2,7 +2,8 @@
 
 from builders.tables import table
 
-from lockwarden.core.evidence.events import (
+from lockwarden.core.audit.progress import ProgressTracker, describe_progress, format_duration, is_due
+from lockwarden.core.authentication.evidence.events import (
     AuditEvent,
     AuditFinished,
     AuditPlanned,
@@ -16,8 +17,7 @@ from lockwarden.core.evidence.events import (
     RequestSent,
     RetryScheduled,
 )
-from lockwarden.core.evidence.pulse import ProgressTracker, describe_progress, format_duration, is_due
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.values import Platform
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import Stage

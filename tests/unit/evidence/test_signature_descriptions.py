@@ -4,8 +4,8 @@ import pytest
 from builders.audits import seen_signature
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.seen_signatures import describe_other_signature
-from lockwarden.core.values.signature_schemes import SignedKind
+from lockwarden.core.authentication.evidence.seen_signatures import describe_other_signature
+from lockwarden.core.authentication.keys.schemes import SignedKind
 
 
 @pytest.mark.parametrize(

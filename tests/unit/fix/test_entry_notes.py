@@ -3,9 +3,9 @@
 from builders.audits import zh
 from builders.reviews import entry
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.fix.model import EntryFix
+from lockwarden.core.commands.repair_plans.model import EntryFix
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 
 def test_problem_without_a_hint_is_only_its_message():

@@ -5,7 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from lockwarden.core.fix.results.outages import has_outage
+from lockwarden.core.commands.repair_plans.results.outages import has_outage
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode
 

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from fakes.git_commands import git, prepare_repository
 
-from lockwarden.core.git.push_sides import find_push_sides
-from lockwarden.core.git.repository import open_repository
+from lockwarden.core.workspace.git.push_sides import find_push_sides
+from lockwarden.core.workspace.git.repository import open_repository
 
 PARENTS = {
     "start": [],

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, TreeLocation, UntrustedPaths
+from lockwarden.core.workspace.git.untrusted_paths import NO_UNTRUSTED_PATHS, TreeLocation, UntrustedPaths
 
 
 @pytest.fixture

@@ -7,8 +7,8 @@ from typing import Any
 import httpx
 import pytest
 
-from lockwarden.core.http.rate_limits import HostLimits, RateLimiter
-from lockwarden.core.http.retries import get_requested_delay, is_rate_limited
+from lockwarden.core.sources.http.rate_limits import HostLimits, RateLimiter
+from lockwarden.core.sources.http.retries import get_requested_delay, is_rate_limited
 from lockwarden.core.values.errors import NoAnswerError
 from lockwarden.core.values.problem_codes import ProblemCode
 

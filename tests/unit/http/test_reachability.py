@@ -6,7 +6,7 @@ import httpx
 import pytest
 from fakes.simulated_network import FOREVER, SimulatedNetwork
 
-from lockwarden.core.http.reachability import HostProbe
+from lockwarden.core.sources.http.reachability import HostProbe
 from lockwarden.core.system.probe_results import ProbeResults
 
 

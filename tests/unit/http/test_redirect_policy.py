@@ -3,7 +3,7 @@
 import httpx
 import pytest
 
-from lockwarden.core.http.redirect_policy import (
+from lockwarden.core.sources.http.redirect_policy import (
     can_send_secrets,
     check_redirect_count,
     filter_headers,

@@ -2,7 +2,7 @@
 
 from builders.tables import table
 
-from lockwarden.core.http.server_messages import (
+from lockwarden.core.sources.http.server_messages import (
     MAX_SERVER_MESSAGE_LENGTH,
     extract_secrets,
     extract_server_message,

@@ -8,7 +8,7 @@ import httpx
 import pytest
 from fakes.simulated_network import ConnectionLimit, SimulatedNetwork, now, send_slowly
 
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import NotThereError, Stage
 
 OLD = "https://store.test/a.zip?sig=old-signature"

@@ -5,7 +5,7 @@ import asyncio
 import httpx
 from fakes.simulated_network import FOREVER, SimulatedNetwork, send_slowly
 
-from lockwarden.core.http.silent_hosts import SilentHosts
+from lockwarden.core.sources.http.silent_hosts import SilentHosts
 from lockwarden.core.values import ProblemCode
 
 

@@ -3,7 +3,7 @@
 import pytest
 from builders.tables import table
 
-from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError, Hunk, SideText, split_conflict
+from lockwarden.core.terraform.lockfile.conflict_markers import BrokenMarkersError, Hunk, SideText, split_conflict
 
 PLAIN = "a\n<<<<<<< HEAD\nb\n=======\nc\n>>>>>>> other branch\nd\n"
 DIFF3 = "<<<<<<< HEAD\nb\n||||||| 1234567\nbase\n=======\nc\n>>>>>>> other\n"

@@ -6,17 +6,17 @@ from builders.reading import SECOND_READER
 from builders.reviews import HEADER, entry_text
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile import conflict_sides
-from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
-from lockwarden.core.lockfile.conflict_sides import (
+from lockwarden.core.terraform.lockfile import conflict_sides
+from lockwarden.core.terraform.lockfile.conflict_markers import BrokenMarkersError
+from lockwarden.core.terraform.lockfile.conflict_sides import (
     ConflictedLockFile,
     ConflictKind,
     apply_index_stages,
     build_markers_error,
     parse_index_stages,
 )
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.lockfile.resolved_text import render_resolved_lock_file
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.terraform.lockfile.resolved_text import render_resolved_lock_file
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import LockFileEditError, LockFileInvalidError
 

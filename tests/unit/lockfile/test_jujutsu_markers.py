@@ -2,8 +2,8 @@
 
 import pytest
 
-from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError, split_conflict
-from lockwarden.core.lockfile.conflict_sides import build_markers_error
+from lockwarden.core.terraform.lockfile.conflict_markers import BrokenMarkersError, split_conflict
+from lockwarden.core.terraform.lockfile.conflict_sides import build_markers_error
 
 
 @pytest.mark.parametrize(

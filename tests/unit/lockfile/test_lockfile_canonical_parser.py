@@ -6,8 +6,8 @@ import hashlib
 from builders.reading import SECOND_READER
 from builders.tables import table
 
-from lockwarden.core.lockfile.confirm import _normalise_hcl2_body, cross_check_parse, parse_canonical_blocks
-from lockwarden.core.lockfile.grammar import read_tree
+from lockwarden.core.terraform.lockfile.confirm import _normalise_hcl2_body, cross_check_parse, parse_canonical_blocks
+from lockwarden.core.terraform.lockfile.grammar import read_tree
 
 HEADER = '# This file is maintained automatically by "tofu init".\n# Manual edits may be lost in future updates.\n'
 H1 = f"h1:{base64.b64encode(hashlib.sha256(b'x').digest()).decode()}"

@@ -8,9 +8,9 @@ import pytest
 from builders.reading import SECOND_READER, parse
 from builders.tables import table
 
-from lockwarden.core.lockfile import confirm
-from lockwarden.core.lockfile.confirm import FULL_SIZE, MAX_MODULE_SIZE, cross_check_parse, without_comments
-from lockwarden.core.lockfile.grammar import read_tree
+from lockwarden.core.terraform.lockfile import confirm
+from lockwarden.core.terraform.lockfile.confirm import FULL_SIZE, MAX_MODULE_SIZE, cross_check_parse, without_comments
+from lockwarden.core.terraform.lockfile.grammar import read_tree
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import LockFileInvalidError
 

@@ -7,10 +7,10 @@ import pytest
 from builders.reading import edited, parse
 from builders.tables import table
 
-from lockwarden.core.lockfile.edit import HashChange, plan_removals
-from lockwarden.core.lockfile.insertions import plan_insertions
-from lockwarden.core.lockfile.layout import Layout, Replacement
-from lockwarden.core.lockfile.syntax import BlockNode
+from lockwarden.core.terraform.lockfile.edit import HashChange, plan_removals
+from lockwarden.core.terraform.lockfile.insertions import plan_insertions
+from lockwarden.core.terraform.lockfile.layout import Layout, Replacement
+from lockwarden.core.terraform.lockfile.syntax import BlockNode
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import LockFileEditError
 from lockwarden.core.values.hashes import Hash
@@ -220,7 +220,7 @@ def test_edit_must_preserve_canonical_format(monkeypatch: pytest.MonkeyPatch) ->
     def plan_with_blank_lines(layout: Layout, block: BlockNode, new: Iterable[str]) -> list[Replacement]:
         return [change._replace(text=f"{change.text}\n") for change in plan_insertions(layout, block, new)]
 
-    monkeypatch.setattr("lockwarden.core.lockfile.edit.plan_insertions", plan_with_blank_lines)
+    monkeypatch.setattr("lockwarden.core.terraform.lockfile.edit.plan_insertions", plan_with_blank_lines)
     with pytest.raises(LockFileEditError, match="format"):
         edit(CANONICAL, add="h1:a=")
     assert edit(CANONICAL + "\n", add="h1:a=").count("h1:a=") == 1

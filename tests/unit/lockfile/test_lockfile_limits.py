@@ -6,11 +6,11 @@ from builders.memory import MIB, assert_peak_memory
 from builders.reading import parse
 from builders.tables import table
 
-from lockwarden.core.lockfile import tokens
-from lockwarden.core.lockfile.grammar import MAX_PROBLEMS
-from lockwarden.core.lockfile.read import MAX_BYTES, refuse_oversize
-from lockwarden.core.lockfile.summaries import MAX_ERRORS, LockFileSummary
-from lockwarden.core.lockfile.tokens import MAX_STRING
+from lockwarden.core.terraform.lockfile import tokens
+from lockwarden.core.terraform.lockfile.grammar import MAX_PROBLEMS
+from lockwarden.core.terraform.lockfile.read import MAX_BYTES, refuse_oversize
+from lockwarden.core.terraform.lockfile.summaries import MAX_ERRORS, LockFileSummary
+from lockwarden.core.terraform.lockfile.tokens import MAX_STRING
 from lockwarden.core.values.errors import LockFileError
 
 

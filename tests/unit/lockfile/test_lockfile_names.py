@@ -2,8 +2,8 @@
 
 import pytest
 
-from lockwarden.core.lockfile.names import is_lock_file_name
 from lockwarden.core.review.checks.lock_file_names import check_lock_file_name, report_unknown_name
+from lockwarden.core.terraform.lockfile.names import is_lock_file_name
 from lockwarden.core.values import ProblemCode, Severity
 
 

@@ -5,7 +5,7 @@ from builders.lock_texts import WIDGET, problem, problems, read
 from builders.reading import parse
 from builders.tables import table
 
-from lockwarden.core.lockfile.tokens import MAX_STRING
+from lockwarden.core.terraform.lockfile.tokens import MAX_STRING
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.errors import LockFileInvalidError

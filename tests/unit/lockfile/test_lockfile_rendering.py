@@ -2,10 +2,10 @@
 
 from builders.tables import table
 
-from lockwarden.core.lockfile.literals import quote_literal
-from lockwarden.core.lockfile.migration import moved_entries
-from lockwarden.core.lockfile.model import LockedHash, LockedProvider
-from lockwarden.core.lockfile.render import render_lock_file
+from lockwarden.core.terraform.lockfile.literals import quote_literal
+from lockwarden.core.terraform.lockfile.migration import moved_entries
+from lockwarden.core.terraform.lockfile.model import LockedHash, LockedProvider
+from lockwarden.core.terraform.lockfile.render import render_lock_file
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.hashes import Hash

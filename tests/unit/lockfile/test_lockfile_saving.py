@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.values.errors import LockFileChangedError, SaveError
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 

@@ -4,7 +4,12 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.system.lock_file_search import FoundLockFile, LinkedDirectory, UnreadableDirectory, walk_lock_files
+from lockwarden.core.workspace.lock_file_search import (
+    FoundLockFile,
+    LinkedDirectory,
+    UnreadableDirectory,
+    walk_lock_files,
+)
 
 NAME = ".terraform.lock.hcl"
 

@@ -2,8 +2,8 @@
 
 from builders.tables import table
 
-from lockwarden.core.lockfile.other_files import read_entries
-from lockwarden.core.lockfile.read import MAX_LINES
+from lockwarden.core.terraform.lockfile.other_files import read_entries
+from lockwarden.core.terraform.lockfile.read import MAX_LINES
 
 WIDGET, GAUGE = "registry.terraform.io/acme/widget", "registry.terraform.io/acme/gauge"
 ZH, OTHER_ZH = "zh:" + "ab" * 32, "zh:" + "cd" * 32

@@ -5,8 +5,8 @@ from typing import Any
 import hcl2.parser
 import pytest
 
-from lockwarden.core.lockfile.read import parse_lock_file
-from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.terraform.lockfile.read import parse_lock_file
+from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 
 TEXT = 'a = 1\nprovider "x" {\n  b = ["c"]\n}\n'
 CANONICAL = b"""# This file is maintained automatically by "tofu init".

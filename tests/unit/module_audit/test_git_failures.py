@@ -2,8 +2,8 @@
 
 import pytest
 
-from lockwarden.core.git.process import GitOutput
-from lockwarden.core.module_audit.fetch.git_failures import describe_git_failure
+from lockwarden.core.audit.modules.fetch.git_failures import describe_git_failure
+from lockwarden.core.workspace.git.process import GitOutput
 
 GIT_MESSAGE = "Could not read from remote repository."
 

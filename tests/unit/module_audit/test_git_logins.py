@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 from fakes.git_commands import git
 
+from lockwarden.core.audit.modules.fetch.git_logins import UnscopedLogin, find_unscoped_logins, rewrite_url
+from lockwarden.core.audit.modules.fetch.git_netrc import hide_default_entry
+from lockwarden.core.audit.modules.fetch.git_settings import GitSetting
 from lockwarden.core.audit.settings.login_hosts import LoginHosts
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
-from lockwarden.core.module_audit.fetch.git_logins import UnscopedLogin, find_unscoped_logins, rewrite_url
-from lockwarden.core.module_audit.fetch.git_netrc import hide_default_entry
-from lockwarden.core.module_audit.fetch.git_settings import GitSetting
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 URL = "https://git.example.test/net.git"
 

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
-from lockwarden.core.module_audit.fetch.git_settings import UserGit
+from lockwarden.core.audit.modules.fetch.git_settings import UserGit
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 
 @pytest.mark.parametrize(

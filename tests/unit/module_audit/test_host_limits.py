@@ -4,15 +4,21 @@ import asyncio
 
 import pytest
 
+from lockwarden.core.audit.modules.fetch.access import decide_call_access, decide_package_access, explain_withheld_login
+from lockwarden.core.audit.modules.fetch.git_anonymous import remove_logins
+from lockwarden.core.audit.modules.fetch.git_redirects import find_moved_repository
+from lockwarden.core.audit.modules.fetch.git_settings import GitSetting
 from lockwarden.core.audit.settings.known_hosts import KnownHosts
 from lockwarden.core.audit.settings.login_hosts import LoginHosts
-from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS
-from lockwarden.core.module_audit.fetch.access import decide_call_access, decide_package_access, explain_withheld_login
-from lockwarden.core.module_audit.fetch.git_anonymous import remove_logins
-from lockwarden.core.module_audit.fetch.git_redirects import find_moved_repository
-from lockwarden.core.module_audit.fetch.git_settings import GitSetting
-from lockwarden.core.modules.model.resolution import Access, ArchiveUrl, GitRepository, RegistryModule, Unresolved
-from lockwarden.core.modules.model.sources import parse_module_source
+from lockwarden.core.review.modules.model.resolution import (
+    Access,
+    ArchiveUrl,
+    GitRepository,
+    RegistryModule,
+    Unresolved,
+)
+from lockwarden.core.review.modules.model.sources import parse_module_source
+from lockwarden.core.workspace.git.untrusted_paths import NO_UNTRUSTED_PATHS
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from fakes.git_commands import git, prepare_repository
 
-from lockwarden.core.module_audit.compare import read_installed_commit
+from lockwarden.core.audit.modules.compare import read_installed_commit
 
 COMMIT = "a" * 40
 

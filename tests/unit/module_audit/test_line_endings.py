@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.module_audit.line_endings import undo_autocrlf
+from lockwarden.core.audit.modules.line_endings import undo_autocrlf
 
 
 @pytest.mark.parametrize(("upstream", "matches"), [(b"text\n", True), (b"binary\0\n", False), (b"crlf\r\n", False)])

@@ -4,8 +4,8 @@ from hashlib import sha256
 
 import pytest
 
-from lockwarden.core.cache.unpacked_packages import hash_directory_files
-from lockwarden.core.module_audit.fetch.trees import read_package_tree
+from lockwarden.core.audit.packages.directory_trees import read_package_tree
+from lockwarden.core.sources.cache.unpacked_packages import hash_directory_files
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
 

@@ -2,11 +2,11 @@
 
 from builders.module_calls import extract_module_calls
 
-from lockwarden.core.modules.model.calls import ModuleCall
-from lockwarden.core.modules.model.pinning import Pinning
-from lockwarden.core.tfconfig.parsing.json_parser import parse_json_body
-from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
-from lockwarden.core.tfconfig.parsing.syntax import SourceFile
+from lockwarden.core.review.modules.model.calls import ModuleCall
+from lockwarden.core.review.modules.model.pinning import Pinning
+from lockwarden.core.terraform.configuration.parsing.json_parser import parse_json_body
+from lockwarden.core.terraform.configuration.parsing.native_parser import parse_native_body
+from lockwarden.core.terraform.configuration.parsing.syntax import SourceFile
 
 REGISTRY = "registry.opentofu.org"
 

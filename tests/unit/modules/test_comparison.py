@@ -2,7 +2,12 @@
 
 from builders.tables import table
 
-from lockwarden.core.modules.model.comparison import CopyState, compare_installed_copy, compute_tree_h1, skip_comparison
+from lockwarden.core.review.modules.model.comparison import (
+    CopyState,
+    compare_installed_copy,
+    compute_tree_h1,
+    skip_comparison,
+)
 
 A, B = "a" * 64, "b" * 64
 PACKAGE = {"main.tf": A, ".hidden": A}

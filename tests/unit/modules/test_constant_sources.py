@@ -5,12 +5,12 @@ from pathlib import Path
 import pytest
 from builders.module_calls import build_finder
 
-from lockwarden.core.module_audit.listing import list_modules
-from lockwarden.core.modules.model.listing import ModuleListing
-from lockwarden.core.modules.model.reading import LIMITS, list_calls, list_package_calls
-from lockwarden.core.modules.rules.findings import collect_module_findings, compute_module_exit_code
-from lockwarden.core.system.configuration_files import DirectoryFiles
+from lockwarden.core.audit.modules.listing import list_modules
+from lockwarden.core.review.modules.model.listing import ModuleListing
+from lockwarden.core.review.modules.model.reading import LIMITS, list_calls, list_package_calls
+from lockwarden.core.review.modules.rules.findings import collect_module_findings, compute_module_exit_code
 from lockwarden.core.values.clients import Client
+from lockwarden.core.workspace.files.configuration_files import DirectoryFiles
 
 URL = "https://example.test/a.zip"
 CALL = 'module "m" { source = "https://example.test/${local.name}.zip" }\n'

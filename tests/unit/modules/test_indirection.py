@@ -3,7 +3,7 @@
 import pytest
 from builders.tables import table
 
-from lockwarden.core.modules.model.indirection import (
+from lockwarden.core.review.modules.model.indirection import (
     Location,
     extract_meta_address,
     is_relative,

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.lock_changes import (
+from lockwarden.core.review.modules.model.lock_changes import (
     LockChange,
     LockChangeKind,
     diff_module_locks,
@@ -13,7 +13,7 @@ from lockwarden.core.modules.model.lock_changes import (
     find_named_release,
     list_overlapping_entries,
 )
-from lockwarden.core.modules.model.module_lock import LockedModule, ModuleLock
+from lockwarden.core.review.modules.model.module_lock import LockedModule, ModuleLock
 
 AT = datetime(2026, 11, 28, tzinfo=UTC)
 ONE = LockedModule(source="git::https://example.test/vpc?ref=v1", revision="a" * 40, by="Ada", at=AT)

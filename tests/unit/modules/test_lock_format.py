@@ -2,7 +2,7 @@
 
 from builders.tables import table
 
-from lockwarden.core.modules.model.module_lock import is_older_format
+from lockwarden.core.review.modules.model.module_lock import is_older_format
 
 
 @table("line", [b"# Format: 2", b"# Format: 2 \r", b"\t#Format:  2\t", b"\xef\xbb\xbf# Format: 2", b"// format: 2"])

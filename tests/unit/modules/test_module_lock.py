@@ -6,7 +6,7 @@ import pytest
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.module_lock import (
+from lockwarden.core.review.modules.model.module_lock import (
     MAX_BYTES,
     LockedModule,
     ModuleLock,

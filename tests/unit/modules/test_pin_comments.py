@@ -2,7 +2,7 @@
 
 from builders.tables import table
 
-from lockwarden.core.modules.model.pin_comments import find_version_tag, write_tag_comments
+from lockwarden.core.review.modules.model.pin_comments import find_version_tag, write_tag_comments
 
 
 @table("tag", ["v1", "v1.2.0", "1.2", "1.2.0-rc.1+build", "network/v1.2.0", "refs/tags/v1.2.0", "vpc-1.2.0"])

@@ -2,8 +2,8 @@
 
 from builders.tables import table
 
-from lockwarden.core.modules.model.calls import ModuleCall
-from lockwarden.core.modules.model.pinned_revisions import get_pinned_revision
+from lockwarden.core.review.modules.model.calls import ModuleCall
+from lockwarden.core.review.modules.model.pinned_revisions import get_pinned_revision
 
 
 @table(

@@ -4,10 +4,10 @@ import pytest
 from builders.module_calls import extract_module_calls
 from builders.tables import table
 
-from lockwarden.core.modules.model.listing import ListedCall
-from lockwarden.core.modules.model.pins import PinnedFile, pin_file_sources
-from lockwarden.core.tfconfig.editing import parse_body
-from lockwarden.core.tfconfig.parsing.syntax import SourceFile
+from lockwarden.core.review.modules.model.listing import ListedCall
+from lockwarden.core.review.modules.model.pins import PinnedFile, pin_file_sources
+from lockwarden.core.terraform.configuration.editing import parse_body
+from lockwarden.core.terraform.configuration.parsing.syntax import SourceFile
 from lockwarden.core.values.errors import FileChangedError
 
 SECRET = 'module "s" {\n  source = "https://ada:s3cret@example.test/v.zip"\n}\n'

@@ -8,15 +8,15 @@ import pytest
 from builders.module_calls import build_finder
 from msgspec.structs import replace
 
-from lockwarden.core.module_audit.listing import list_modules, merge_listings
-from lockwarden.core.modules.model import reading
-from lockwarden.core.modules.model.installed import InstalledState
-from lockwarden.core.modules.model.listing import ModuleListing
-from lockwarden.core.modules.model.pinning import Pinning
-from lockwarden.core.modules.model.reading import LIMITS, list_calls
-from lockwarden.core.system.configuration_files import DirectoryFiles
-from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
+from lockwarden.core.audit.modules.listing import list_modules, merge_listings
+from lockwarden.core.review.modules.model import reading
+from lockwarden.core.review.modules.model.installed import InstalledState
+from lockwarden.core.review.modules.model.listing import ModuleListing
+from lockwarden.core.review.modules.model.pinning import Pinning
+from lockwarden.core.review.modules.model.reading import LIMITS, list_calls
+from lockwarden.core.terraform.configuration.parsing.files import ConfigurationLimits
 from lockwarden.core.values.clients import Client
+from lockwarden.core.workspace.files.configuration_files import DirectoryFiles
 
 
 @pytest.fixture

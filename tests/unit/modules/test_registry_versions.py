@@ -3,7 +3,7 @@
 import pytest
 from builders.tables import table
 
-from lockwarden.core.modules.model.registry_versions import (
+from lockwarden.core.review.modules.model.registry_versions import (
     MAX_VERSION_LENGTH,
     is_replaced_by_init,
     select_newest_version,

@@ -5,13 +5,13 @@ from datetime import UTC, datetime
 import pytest
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.calls import ModuleCall
-from lockwarden.core.modules.model.installed import InstalledState
-from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
-from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind, LockedFilesStatus
-from lockwarden.core.modules.model.module_lock import LockedModule
-from lockwarden.core.modules.model.reloading import forget_downloads, keep_resolutions, keep_verified_entries
-from lockwarden.core.modules.model.resolution import Resolved
+from lockwarden.core.review.modules.model.calls import ModuleCall
+from lockwarden.core.review.modules.model.installed import InstalledState
+from lockwarden.core.review.modules.model.listing import ListedCall, ModuleListing
+from lockwarden.core.review.modules.model.lock_changes import LockChange, LockChangeKind, LockedFilesStatus
+from lockwarden.core.review.modules.model.module_lock import LockedModule
+from lockwarden.core.review.modules.model.reloading import forget_downloads, keep_resolutions, keep_verified_entries
+from lockwarden.core.review.modules.model.resolution import Resolved
 from lockwarden.core.values import Client
 
 

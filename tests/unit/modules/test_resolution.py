@@ -3,8 +3,8 @@
 import pytest
 from builders.tables import table
 
-from lockwarden.core.modules.model.oci_sources import parse_oci_module_source
-from lockwarden.core.modules.model.resolution import (
+from lockwarden.core.review.modules.model.oci_sources import parse_oci_module_source
+from lockwarden.core.review.modules.model.resolution import (
     ArchiveUrl,
     GitRepository,
     PageUrl,
@@ -18,7 +18,7 @@ from lockwarden.core.modules.model.resolution import (
     pin_archive_source,
     pin_git_source,
 )
-from lockwarden.core.modules.model.sources import RemoteSource, parse_module_source
+from lockwarden.core.review.modules.model.sources import RemoteSource, parse_module_source
 
 A, B, C = ("a" * 40, "b" * 40, "c" * 40)
 LISTING = (

@@ -2,16 +2,16 @@
 
 from builders.tables import table
 
-from lockwarden.core.modules.model.pinning import (
+from lockwarden.core.review.modules.model.pinning import (
     Pinning,
     SourceClassification,
     classify_invalid_source,
     classify_module_source,
     classify_unknown_source,
 )
-from lockwarden.core.modules.model.sources import parse_module_source
+from lockwarden.core.review.modules.model.sources import parse_module_source
 from lockwarden.core.values.errors import ModuleSourceError
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.urls.source_redaction import redact_source
 
 COMMIT = "0123456789abcdef0123456789abcdef01234567"
 SHA = "ab" * 32

@@ -2,7 +2,7 @@
 
 from builders.tables import table
 
-from lockwarden.core.modules.model.lock_changes import identify_module_source
+from lockwarden.core.review.modules.model.lock_changes import identify_module_source
 
 
 @table(

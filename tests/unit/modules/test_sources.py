@@ -3,8 +3,8 @@
 import pytest
 from builders.tables import table
 
-from lockwarden.core.modules.model.oci_sources import parse_oci_module_source
-from lockwarden.core.modules.model.sources import (
+from lockwarden.core.review.modules.model.oci_sources import parse_oci_module_source
+from lockwarden.core.review.modules.model.sources import (
     LocalSource,
     RegistryModuleSource,
     RemoteSource,
@@ -13,7 +13,7 @@ from lockwarden.core.modules.model.sources import (
 )
 from lockwarden.core.values.clients import TERRAFORM_REGISTRY
 from lockwarden.core.values.errors import ModuleSourceError
-from lockwarden.core.values.go_addresses import read_url, split_subdirectory
+from lockwarden.core.values.urls.go_addresses import read_url, split_subdirectory
 
 SHA = "ab" * 32
 

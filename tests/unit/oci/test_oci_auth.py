@@ -11,13 +11,13 @@ import httpx
 import pytest
 from builders.tables import table
 
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.shared_responses import SharedResponses
-from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.oci.authentication import RepositoryAuth
-from lockwarden.core.oci.credentials import NoCredentials, OciCredential
-from lockwarden.core.oci.registry import OciClient
-from lockwarden.core.oci.tokens import DEFAULT_SECONDS, BearerToken, TokenRequest, fetch_token
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.shared_responses import SharedResponses
+from lockwarden.core.sources.http.transport.settings import HttpSettings
+from lockwarden.core.sources.oci.authentication import RepositoryAuth
+from lockwarden.core.sources.oci.credentials import NoCredentials, OciCredential
+from lockwarden.core.sources.oci.registry import OciClient
+from lockwarden.core.sources.oci.tokens import DEFAULT_SECONDS, BearerToken, TokenRequest, fetch_token
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.oci_references import OciRepository
 

@@ -3,7 +3,7 @@
 import pytest
 from builders.tables import table
 
-from lockwarden.core.oci.realms import MAX_CHALLENGES, MAX_LENGTH, parse_challenges
+from lockwarden.core.sources.oci.realms import MAX_CHALLENGES, MAX_LENGTH, parse_challenges
 
 BEARER = {"realm": "https://auth.test/token", "service": "r.test", "scope": "repository:a/b:pull"}
 

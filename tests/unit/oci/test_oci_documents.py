@@ -6,10 +6,10 @@ from typing import Any
 import pytest
 from builders.tables import table
 
-from lockwarden.core.oci.documents import MAX_ENTRIES, read_image, read_image_config, read_index
-from lockwarden.core.oci.error_responses import parse_registry_errors
-from lockwarden.core.oci.pagination import parse_next_link
-from lockwarden.core.oci.tags import MAX_TAGS, TagList
+from lockwarden.core.sources.oci.documents import MAX_ENTRIES, read_image, read_image_config, read_index
+from lockwarden.core.sources.oci.error_responses import parse_registry_errors
+from lockwarden.core.sources.oci.pagination import parse_next_link
+from lockwarden.core.sources.oci.tags import MAX_TAGS, TagList
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version

@@ -3,7 +3,7 @@
 import httpx
 from builders.tables import table
 
-from lockwarden.core.oci.realms import can_receive_credentials, find_realm_violation, parse_realm
+from lockwarden.core.sources.oci.realms import can_receive_credentials, find_realm_violation, parse_realm
 
 PUBLIC = httpx.URL("https://registry.example.test/v2/")
 LOOPBACK = httpx.URL("https://localhost:5000/v2/")

@@ -8,9 +8,13 @@ from builders.organisations import passing_review
 from builders.reading import parse
 from builders.reviews import HEADER, entry_text
 
-from lockwarden.core.organisation import run
-from lockwarden.core.organisation.committed_lock_files import CommittedFile, CommittedState, format_repository_label
-from lockwarden.core.organisation.repositories import RepositoryRef
+from lockwarden.core.extras.organisation import run
+from lockwarden.core.extras.organisation.committed_lock_files import (
+    CommittedFile,
+    CommittedState,
+    format_repository_label,
+)
+from lockwarden.core.extras.organisation.repositories import RepositoryRef
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from builders.tables import table
 
-from lockwarden.core.organisation.repositories import RepositoryRef, find_repositories, split_revision
+from lockwarden.core.extras.organisation.repositories import RepositoryRef, find_repositories, split_revision
 from lockwarden.core.values.errors import InputError
 
 

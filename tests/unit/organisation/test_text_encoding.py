@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from lockwarden.core.audit.settings.user_settings import read_user_settings
-from lockwarden.core.organisation.repositories import read_repository_list
+from lockwarden.core.extras.organisation.repositories import read_repository_list
 from lockwarden.core.values.errors import SettingsError
 from lockwarden.core.values.platforms import current_platform
 

@@ -27,16 +27,17 @@ from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, Problem, SourceResult
-from lockwarden.core.policy.applied_policy import AppliedPolicy, apply_policy
-from lockwarden.core.policy.model import NO_POLICY, Policy
+from lockwarden.core.authentication.evidence.observations import ListShape
+from lockwarden.core.authentication.evidence.source_answers import Audit, DocumentSignature, Outcome, SourceResult
+from lockwarden.core.authentication.keys.signing_keys import Conclusion, ConclusionKind, SignatureState
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.context import build_evidence as under
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash
+from lockwarden.core.trust.policy.applied_policy import AppliedPolicy, apply_policy
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind, SignatureState
+from lockwarden.core.values.problem import Problem
 
 PINNED = policy(key())
 LOCKED = (zh("linux_amd64"), h1("linux_amd64"), zh("darwin_arm64"), h1("darwin_arm64"))

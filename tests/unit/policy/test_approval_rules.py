@@ -6,10 +6,10 @@ import pytest
 from builders.document_signing import NAMESPACE, Minisigner, ed25519
 from builders.tables import table
 
-from lockwarden.core.policy.model import Policy, combine_policies
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
+from lockwarden.core.trust.policy.model import Policy, combine_policies
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.errors import InputError, PolicyError
-from lockwarden.core.values.signature_schemes import SignatureScheme
 
 ADA = ed25519()
 ALLOWED_SIGNERS = f'ada@example.test namespaces="{NAMESPACE}" {ADA.public}\nnobody\n'

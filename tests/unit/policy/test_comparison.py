@@ -7,14 +7,14 @@ from pathlib import Path
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.policy.comparison.policies import compare_policies
-from lockwarden.core.policy.model import OtherKey, Policy, Rule, TrustedIdentity
-from lockwarden.core.policy.read import read_policy
-from lockwarden.core.policy.require_settings import REQUIRE_SETTINGS
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
+from lockwarden.core.authentication.keys.signing_keys import KeyValidity
+from lockwarden.core.trust.policy.comparison.policies import compare_policies
+from lockwarden.core.trust.policy.model import OtherKey, Policy, Rule, TrustedIdentity
+from lockwarden.core.trust.policy.read import read_policy
+from lockwarden.core.trust.policy.require_settings import REQUIRE_SETTINGS
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.signature_schemes import SignatureScheme
-from lockwarden.core.values.signing_keys import KeyValidity
 
 A, B = "A" * 40, "B" * 40
 ALL, ACME, WIDGET = "*/*/*", "example.test/acme/*", "example.test/acme/widget"

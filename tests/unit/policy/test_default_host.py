@@ -10,9 +10,9 @@ from builders.review_contexts import build_context
 from builders.reviews import review
 from msgspec.structs import replace
 
-from lockwarden.core.policy.default_host import find_default_host_misses, mark_idle_rules
-from lockwarden.core.policy.model import Policy, combine_policies
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.trust.policy.default_host import find_default_host_misses, mark_idle_rules
+from lockwarden.core.trust.policy.model import Policy, combine_policies
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import ProviderAddress
 
 

@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.policy.default_host import find_default_host_misses
-from lockwarden.core.policy.edit import with_denial, with_signing_key
-from lockwarden.core.policy.model import NO_POLICY, Policy, combine_policies
-from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.signers.trusted_keys import KeyKind, get_key_standing, get_key_trust
+from lockwarden.core.trust.policy.default_host import find_default_host_misses
+from lockwarden.core.trust.policy.edit import with_denial, with_signing_key
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy, combine_policies
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import OwnFileEditError, PolicyError
 from lockwarden.core.values.provider_patterns import ProviderPattern

@@ -6,14 +6,14 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from lockwarden.core.policy.comparison.lost_blocks import find_lost_blocks
-from lockwarden.core.policy.model import combine_policies
-from lockwarden.core.policy.read import read_policy
-from lockwarden.core.policy.require_settings import REQUIRE_SETTINGS
+from lockwarden.core.authentication.keys.signing_keys import KeyValidity
 from lockwarden.core.review.checks.hidden_policies import check_hidden_policies
 from lockwarden.core.review.model.ignores import select_ignores
+from lockwarden.core.trust.policy.comparison.lost_blocks import find_lost_blocks
+from lockwarden.core.trust.policy.model import combine_policies
+from lockwarden.core.trust.policy.read import read_policy
+from lockwarden.core.trust.policy.require_settings import REQUIRE_SETTINGS
 from lockwarden.core.values import ProviderAddress
-from lockwarden.core.values.signing_keys import KeyValidity
 
 A, B = "A" * 40, "B" * 40
 ALL, ACME = "*/*/*", "example.test/acme/*"

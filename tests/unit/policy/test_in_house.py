@@ -5,10 +5,10 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from lockwarden.core.policy.comparison.policies import compare_policies
-from lockwarden.core.policy.in_house import find_common_declarations, list_requirements
-from lockwarden.core.policy.model import NO_POLICY, combine_policies
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.trust.policy.comparison.policies import compare_policies
+from lockwarden.core.trust.policy.in_house import find_common_declarations, list_requirements
+from lockwarden.core.trust.policy.model import NO_POLICY, combine_policies
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import PolicyError
 

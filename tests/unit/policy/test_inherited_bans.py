@@ -6,11 +6,11 @@ from pathlib import Path
 import pytest
 from builders.audits import LINUX, MIRROR, audit, make_source_result
 
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.inherited_bans import inherit_enclosing_bans
-from lockwarden.core.policy.model import Policy, combine_policies
-from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.checks.denials import check_denied_release, check_denied_signers, check_enclosing_denials
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.policy.inherited_bans import inherit_enclosing_bans
+from lockwarden.core.trust.policy.model import Policy, combine_policies
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import ProviderAddress, Version
 
 WIDGET = ProviderAddress.parse("registry.terraform.io/acme/widget")

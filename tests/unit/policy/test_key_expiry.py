@@ -21,23 +21,23 @@ from builders.audits import (
 from builders.registry_cases import MAIN_KEY, OTHER_KEY, SIGNED_AT, key, key_evaluation, signed_sums
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.expired_keys import build_expiry_warning
-from lockwarden.core.evidence.observations import SignedBy
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.policy.applied_policy import apply_policy
-from lockwarden.core.policy.key_expiry import merge_policy_keys
-from lockwarden.core.policy.model import GpgKeyFile, Policy
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.evidence.expired_keys import build_expiry_warning
+from lockwarden.core.authentication.evidence.observations import SignedBy
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.copies import apply_key_copies, merge_key_copies, select_current_copies
+from lockwarden.core.authentication.keys.signing_keys import KeyState, KeyValidity, SignatureState
 from lockwarden.core.review.listing.signers import identify_signers
 from lockwarden.core.review.model.context import build_evidence
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import suggest_next_check
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash
+from lockwarden.core.trust.policy.applied_policy import apply_policy
+from lockwarden.core.trust.policy.key_expiry import merge_policy_keys
+from lockwarden.core.trust.policy.model import GpgKeyFile, Policy
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import Platform, Severity
 from lockwarden.core.values.errors import InputError, PolicyError
-from lockwarden.core.values.key_copies import apply_key_copies, merge_key_copies, select_current_copies
-from lockwarden.core.values.signing_keys import KeyState, KeyValidity, SignatureState
 
 DAY = timedelta(days=1)
 NOW = datetime(2030, 1, 1, tzinfo=UTC)

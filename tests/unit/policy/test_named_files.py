@@ -6,12 +6,12 @@ from pathlib import Path
 import pytest
 from fakes.git_commands import git
 
-from lockwarden.core.git.executable import Git
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.workspace.files import policy_files
 from lockwarden.core.workspace.files.commit_tree import CommitTree
 from lockwarden.core.workspace.files.disk_tree import DiskTree
 from lockwarden.core.workspace.files.rule_files import Origin, RuleFile, RuleTree
+from lockwarden.core.workspace.git.executable import Git
 
 
 @pytest.fixture(scope="module")

@@ -7,14 +7,14 @@ from pathlib import Path
 import pytest
 from builders.tables import table
 
-from lockwarden.core.policy.edit import with_signing_key
-from lockwarden.core.policy.model import Policy
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.keys.public_keys import compute_spki_fingerprint, decode_pem_public_key
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
+from lockwarden.core.trust.policy.edit import with_signing_key
+from lockwarden.core.trust.policy.model import Policy
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.public_keys import compute_spki_fingerprint, decode_pem_public_key
-from lockwarden.core.values.signature_schemes import SignatureScheme
 
 SPKI = "MCowBQYDK2VwAyEAA6EHv/POEL4dcN0Y50vAmWfk1jCbpQ1fHdyGZBJVMbg="
 PEM = f"-----BEGIN PUBLIC KEY-----\n{SPKI}\n-----END PUBLIC KEY-----\n".encode()

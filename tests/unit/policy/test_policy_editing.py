@@ -7,9 +7,9 @@ import pytest
 from builders.tables import table
 from servers.terraform import require_terraform
 
-from lockwarden.core.policy.edit import with_mirror, with_signing_key, with_sources
-from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.trust.policy.edit import with_mirror, with_signing_key, with_sources
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.errors import InputError, InvalidFingerprintError, OwnFileEditError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 

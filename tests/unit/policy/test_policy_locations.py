@@ -5,7 +5,7 @@ from pathlib import Path
 import httpx
 from builders.tables import table
 
-from lockwarden.core.values.mirror_locations import comparable_location, mirror_location
+from lockwarden.core.values.urls.mirror_locations import comparable_location, mirror_location
 
 
 @table(

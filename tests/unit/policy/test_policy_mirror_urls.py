@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.mirror_locations import mirror_location
+from lockwarden.core.values.urls.mirror_locations import mirror_location
 
 
 @pytest.mark.parametrize("url", ["https://[::1/", "https://a b.test/", "https:///providers/"])

@@ -25,21 +25,21 @@ from builders.reviews import entry_text, lock_file
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import SignedBy
-from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.policy.edit import parse_generated_policy
-from lockwarden.core.policy.model import Policy
+from lockwarden.core.authentication.evidence.observations import SignedBy
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
+from lockwarden.core.authentication.keys.official import HASHICORP
+from lockwarden.core.authentication.keys.signing_keys import KeySeen, KeyState, SignatureState
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.policy_proposal import propose_policy
+from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.trust.policy.edit import parse_generated_policy
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.official_keys import HASHICORP
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import KeySeen, KeyState, SignatureState
 from lockwarden.core.values.versions import Version
 
 DAY = date(2026, 11, 28)

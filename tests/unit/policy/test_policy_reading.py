@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 from builders.tables import table
 
-from lockwarden.core.policy.model import NO_POLICY, Policy, Rule, combine_policies
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy, Rule, combine_policies
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.provider_patterns import ProviderPattern

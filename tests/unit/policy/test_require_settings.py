@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.policy.model import PolicyRequirement
-from lockwarden.core.policy.read import read_policy
-from lockwarden.core.policy.require_settings import REQUIRE_SETTINGS, describe_settings
+from lockwarden.core.trust.policy.model import PolicyRequirement
+from lockwarden.core.trust.policy.read import read_policy
+from lockwarden.core.trust.policy.require_settings import REQUIRE_SETTINGS, describe_settings
 
 RELEASE = "registry.terraform.io/hashicorp/aws"
 

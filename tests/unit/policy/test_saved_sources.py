@@ -5,10 +5,10 @@ from pathlib import Path
 import pytest
 
 from lockwarden.core.audit.source_selection.added_sources import add_origin, add_saved_sources
-from lockwarden.core.evidence.source_answers import SourceKind
-from lockwarden.core.policy.edit import with_sources
-from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
+from lockwarden.core.trust.policy.edit import with_sources
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import PolicyError
 from lockwarden.core.values.provider_patterns import ProviderPattern

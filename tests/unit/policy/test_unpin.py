@@ -2,8 +2,8 @@
 
 import pytest
 
-from lockwarden.core.policy.edit import parse_generated_policy, with_signing_key
-from lockwarden.core.policy.unpin import without_signing_key
+from lockwarden.core.trust.policy.edit import parse_generated_policy, with_signing_key
+from lockwarden.core.trust.policy.unpin import without_signing_key
 from lockwarden.core.values.errors import OwnFileEditError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 

@@ -15,7 +15,7 @@ NEW_STATEMENT = {"message", "sentence", "detail", "reason"}
 """With one of these fields, `replace` makes another finding."""
 MAY_SET_HINT = {
     "core/review/hints/planner.py",
-    "core/coverage/chain.py",  # The rule itself, which completes a verdict before it returns it.
+    "core/review/coverage/chain.py",  # The rule itself, which completes a verdict before it returns it.
 }
 
 

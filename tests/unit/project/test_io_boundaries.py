@@ -87,17 +87,17 @@ def test_process_state_access_is_detected(source: str) -> None:
 
 
 PURE_PACKAGES: Final = (
-    *("values", "evidence", "hcl", "signing", "lockfile", "tfconfig", "coverage"),
-    *("policy", "approvals", "modules", "registry_metadata", "review", "reports", "organisation/reports"),
+    *("values", "terraform", "trust", "review", "reports", "extras/backfill/metadata", "extras/organisation/reports"),
+    *("authentication/cosign", "authentication/evidence", "authentication/keys", "authentication/ssh"),
 )
 NOT_FILE_ACCESS: Final = {
-    "core/modules/model/reading.py": ("self._files.",),
-    "core/modules/model/terragrunt_calls.py": ("exists",),
-    "core/tfconfig/evaluation/expressions.py": ("resolve",),
-    "core/tfconfig/terragrunt/units.py": ("self._files.",),
-    "core/tfconfig/terragrunt/scope.py": ("self._files.", "self.files."),
-    "core/signing/ssh/ssh_signature.py": ("reader.read_bytes",),
-    "core/signing/ssh/ssh_wire.py": ("self.read_bytes",),
+    "core/review/modules/model/reading.py": ("self._files.",),
+    "core/review/modules/model/terragrunt_calls.py": ("exists",),
+    "core/terraform/configuration/evaluation/expressions.py": ("resolve",),
+    "core/terraform/configuration/terragrunt/units.py": ("self._files.",),
+    "core/terraform/configuration/terragrunt/scope.py": ("self._files.", "self.files."),
+    "core/authentication/ssh/ssh_signature.py": ("reader.read_bytes",),
+    "core/authentication/ssh/ssh_wire.py": ("self.read_bytes",),
 }
 """Calls on injected interfaces and in-memory readers that share a name with a `Path` method."""
 FILE_FUNCTIONS: Final = frozenset(
@@ -155,4 +155,4 @@ def test_policies_are_read_only_through_the_loader() -> None:
         for node in ast.walk(ast.parse(source))
         if isinstance(node, ast.ImportFrom) and any(alias.name == "read_policy" for alias in node.names)
     }
-    assert importers == {"core/workspace/files/policy_files.py", "core/policy/edit.py"}
+    assert importers == {"core/workspace/files/policy_files.py", "core/trust/policy/edit.py"}

@@ -2,7 +2,7 @@
 
 from builders.tables import table
 
-from lockwarden.core.values.terminals import (
+from lockwarden.core.values.text.terminals import (
     ColourMode,
     GlyphSet,
     OutputTarget,

@@ -9,10 +9,10 @@ import pytest
 from builders.registry_metadata import SAMPLE, SAMPLE_H1, Registry, target
 from builders.tables import table
 
-from lockwarden.core.registry_metadata.checks import MetadataChecker, check_metadata_format, check_version_lists
-from lockwarden.core.registry_metadata.cross_checks import CrossFileChecker
-from lockwarden.core.registry_metadata.model import EMPTY_DIGEST, EMPTY_H1, read_metadata
-from lockwarden.core.registry_metadata.sampling import Sampler, compute_error_bound
+from lockwarden.core.extras.backfill.metadata.checks import MetadataChecker, check_metadata_format, check_version_lists
+from lockwarden.core.extras.backfill.metadata.cross_checks import CrossFileChecker
+from lockwarden.core.extras.backfill.metadata.model import EMPTY_DIGEST, EMPTY_H1, read_metadata
+from lockwarden.core.extras.backfill.metadata.sampling import Sampler, compute_error_bound
 from lockwarden.core.values.problem_codes import ProblemCode
 
 NOW = datetime(2026, 11, 29, tzinfo=UTC)

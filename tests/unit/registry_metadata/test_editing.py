@@ -8,9 +8,9 @@ import pytest
 from builders.registry_metadata import SAMPLE, SAMPLE_H1, SAMPLE_SIZE
 from builders.tables import table
 
-from lockwarden.core.registry_metadata.canonical import find_key_anomalies, is_canonical
-from lockwarden.core.registry_metadata.editing import Fill, fill_metadata
-from lockwarden.core.registry_metadata.model import (
+from lockwarden.core.extras.backfill.metadata.canonical import find_key_anomalies, is_canonical
+from lockwarden.core.extras.backfill.metadata.editing import Fill, fill_metadata
+from lockwarden.core.extras.backfill.metadata.model import (
     EMPTY_H1,
     MAX_SIZE,
     MetadataVersion,
@@ -19,7 +19,7 @@ from lockwarden.core.registry_metadata.model import (
     parse_metadata_path,
     read_metadata,
 )
-from lockwarden.core.registry_metadata.spans import locate_metadata_spans
+from lockwarden.core.extras.backfill.metadata.spans import locate_metadata_spans
 from lockwarden.core.values.errors import MetadataEditError, MetadataError
 
 DATA = SAMPLE.encode()
@@ -124,7 +124,7 @@ def test_case_variant_of_known_key_is_rejected(name: str) -> None:
 
 
 def test_edit_with_unexpected_result_is_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
-    module = "lockwarden.core.registry_metadata.editing"
+    module = "lockwarden.core.extras.backfill.metadata.editing"
     monkeypatch.setattr(f"{module}._apply_edits", lambda data, edits: data)
     with pytest.raises(MetadataEditError, match="expected h1 hashes"):
         fill(DATA, FILL)

@@ -8,8 +8,8 @@ import pytest
 from builders.registry_metadata import HOST, SAMPLE, SAMPLE_H1, Registry, target
 from builders.tables import table
 
-from lockwarden.core.registry_metadata.apply import plan_fills
-from lockwarden.core.registry_metadata.journal_lines import (
+from lockwarden.core.extras.backfill.metadata.apply import plan_fills
+from lockwarden.core.extras.backfill.metadata.journal_lines import (
     JournalLine,
     State,
     encode_journal_line,
@@ -17,14 +17,14 @@ from lockwarden.core.registry_metadata.journal_lines import (
     read_journal,
     strip_partial_line,
 )
-from lockwarden.core.registry_metadata.model import (
+from lockwarden.core.extras.backfill.metadata.model import (
     EMPTY_DIGEST,
     EMPTY_H1,
     ProviderMetadata,
     compute_package_key,
     read_metadata,
 )
-from lockwarden.core.registry_metadata.plan import Planner, Shard, extract_url_host, parse_shard
+from lockwarden.core.extras.backfill.metadata.plan import Planner, Shard, extract_url_host, parse_shard
 from lockwarden.core.values.errors import InputError, MetadataError
 
 OTHER_H1 = "h1:AvKi3v2bzP/EAVIqUjdefk7Xk7/ET/2OQ9Jvg+ZLs0Q="

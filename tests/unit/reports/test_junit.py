@@ -23,13 +23,13 @@ from builders.sample_reviews import (
 )
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.junit import render_junit
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.text.printable import escape_controls
 
 
 def make_approved_review() -> Review:

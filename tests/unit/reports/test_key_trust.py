@@ -4,8 +4,8 @@ import pytest
 from builders.audits import ADDRESS, FINGERPRINT
 from builders.policies import STRANGER, key, policy, requirement
 
-from lockwarden.core.policy.model import Policy, combine_policies
 from lockwarden.core.review.signers.trusted_keys import KeyTrust, get_key_trust
+from lockwarden.core.trust.policy.model import Policy, combine_policies
 
 PINS_KEY, PINS_OTHER, NO_PINS = policy(key()), policy(key(STRANGER)), policy(requirement(signed=True))
 

@@ -24,11 +24,11 @@ from builders.sample_reviews import (
 from builders.sarif_schema import SCHEMA, VALIDATOR
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports import sarif
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.sarif import relativize_paths, render_sarif
 from lockwarden.core.review.review import Review
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 

@@ -8,7 +8,8 @@ from builders.run_results import SIGNATURE
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.authentication.evidence.source_answers import Outcome
+from lockwarden.core.authentication.keys.signing_keys import Conclusion, ConclusionKind
 from lockwarden.core.review.exit_codes import (
     ExitCode,
     combine_exit_codes,
@@ -22,7 +23,6 @@ from lockwarden.core.review.signers.key_use import get_signatures_exit_code
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError, BadAnswerError, NoAnswerError, Stage
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind
 
 WORST_FIRST = (ExitCode.UNUSABLE_INPUT, ExitCode.FINDINGS, ExitCode.INCOMPLETE)
 

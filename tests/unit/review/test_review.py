@@ -22,8 +22,8 @@ from builders.reviews import HEADER, entry_text, lock_file, review
 from fakes.reviews import audited, not_audited
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
+from lockwarden.core.authentication.evidence.observations import ListShape
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.model.status import ReviewStatus
@@ -32,6 +32,7 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 

@@ -7,11 +7,11 @@ from builders.tables import table
 from hypothesis import given
 from hypothesis import strategies as st
 
-from lockwarden.core.signatures.armor import ArmorError, armor_kind, decode_armor
-from lockwarden.core.signatures.detached import read_detached
-from lockwarden.core.signatures.keyblock import inspect_key_block
-from lockwarden.core.signatures.packets import MAX_PACKETS, MalformedPacketError, read_packets
-from lockwarden.core.signatures.signature_packets import read_signature
+from lockwarden.core.authentication.gpg.armor import ArmorError, armor_kind, decode_armor
+from lockwarden.core.authentication.gpg.detached import read_detached
+from lockwarden.core.authentication.gpg.keyblock import inspect_key_block
+from lockwarden.core.authentication.gpg.packets import MAX_PACKETS, MalformedPacketError, read_packets
+from lockwarden.core.authentication.gpg.signature_packets import read_signature
 
 SIGNER = bytes(range(20))
 SIGNER_ID = SIGNER.hex().upper()[-16:]

@@ -8,9 +8,9 @@ from builders.audits import DEFAULT_HOST_ADDRESS, VERSION
 from lockwarden.core.audit.release_scope.release_plans import ReleasePlan
 from lockwarden.core.audit.source_selection.configured_sources import list_configured_sources, with_sources
 from lockwarden.core.audit.source_selection.source_specs import name_sources
-from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.method_selection import resolve_installation
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.loading import load_cli_config
+from lockwarden.core.sources.cli_config.method_selection import resolve_installation
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.values.platforms import Platform
 
 

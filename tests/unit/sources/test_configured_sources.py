@@ -12,11 +12,11 @@ from lockwarden.core.audit.source_selection.configured_sources import (
     with_sources,
 )
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
-from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.method_selection import resolve_installation
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
-from lockwarden.core.cli_config.parser.settings import ProviderInstallation
-from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
+from lockwarden.core.sources.cli_config.loading import load_cli_config
+from lockwarden.core.sources.cli_config.method_selection import resolve_installation
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.parser.settings import ProviderInstallation
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity

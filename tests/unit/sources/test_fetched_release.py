@@ -22,9 +22,10 @@ from builders.registry_cases import (
     unsigned_sums,
 )
 
-from lockwarden.core.cache.local_packages import StoredPackage
-from lockwarden.core.evidence.observations import ReportedByRegistry
-from lockwarden.core.evidence.source_answers import Outcome, SourceKind, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.observations import ReportedByRegistry
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceKind, SourceRef, SourceResult
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
+from lockwarden.core.sources.cache.local_packages import StoredPackage
 from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.protocols.registry_documents import MAX_PLATFORMS, PackageClaim, UnsignedPackages
 from lockwarden.core.sources.registry.fetched_release import FetchedRelease
@@ -35,7 +36,6 @@ from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import SignatureState
 
 BOTH = frozenset({LINUX, DARWIN})
 WINDOWS = Platform("windows", "amd64")

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from builders.tables import table
 
-from lockwarden.core.oci.documents import Descriptor, read_image, read_index
-from lockwarden.core.oci.media_types import (
+from lockwarden.core.sources.oci.documents import Descriptor, read_image, read_index
+from lockwarden.core.sources.oci.media_types import (
     DOCKER_LIST,
     DOCKER_MANIFEST,
     MODULE,

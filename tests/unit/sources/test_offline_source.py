@@ -15,12 +15,12 @@ from lockwarden.core.audit.network import open_network
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
-from lockwarden.core.cache.fresh_packages import FreshPackageStore
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
+from lockwarden.core.authentication.evidence.events import ignore_event
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceRef, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash
+from lockwarden.core.sources.cache.fresh_packages import FreshPackageStore
+from lockwarden.core.sources.cache.packages import PackageStore
 from lockwarden.core.sources.offline import OfflineSource
 from lockwarden.core.values.clients import ClientSettings
 

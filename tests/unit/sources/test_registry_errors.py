@@ -7,9 +7,9 @@ import time
 import pytest
 from builders.tables import table
 
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.http.client import HttpClient
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.sources.registry.client import RegistryClient
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client

@@ -19,7 +19,7 @@ from builders.registry_cases import (
 )
 from builders.tables import table
 
-from lockwarden.core.evidence.observations import ListShape, ReportedByRegistry
+from lockwarden.core.authentication.evidence.observations import ListShape, ReportedByRegistry
 from lockwarden.core.sources.protocols.registry_documents import ExtraHashes, PackageClaim, UnsignedPackages
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.reported_hashes import ReportedHashes

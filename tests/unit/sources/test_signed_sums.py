@@ -19,7 +19,8 @@ from builders.registry_cases import (
 )
 from builders.tables import table
 
-from lockwarden.core.evidence.observations import ReportedByRegistry, SignedBy
+from lockwarden.core.authentication.evidence.observations import ReportedByRegistry, SignedBy
+from lockwarden.core.authentication.keys.signing_keys import DOCUMENT_MISMATCH, ConclusionKind, SignatureState
 from lockwarden.core.sources.registry.signature_problems import find_signature_problems
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums_observations import (
@@ -30,7 +31,6 @@ from lockwarden.core.sources.registry.sums_observations import (
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import DOCUMENT_MISMATCH, ConclusionKind, SignatureState
 
 ENFORCE_EXPIRATION = ClientSettings(enforce_expiration=True)
 

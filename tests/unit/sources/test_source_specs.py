@@ -6,10 +6,10 @@ import pytest
 from builders.tables import table
 
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources, parse_source_spec
-from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.mirror_locations import MAX_LENGTH
-from lockwarden.core.values.urls import is_loopback
+from lockwarden.core.values.urls.mirror_locations import MAX_LENGTH
+from lockwarden.core.values.urls.parsing import is_loopback
 
 
 def _mirror(location: str) -> SourceSpec:

@@ -16,7 +16,7 @@ from builders.registry_cases import (
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import SignedBy
+from lockwarden.core.authentication.evidence.observations import SignedBy
 from lockwarden.core.sources.registry.sums_observations import build_zh_list
 from lockwarden.core.sources.registry.sums_problems import find_unsigned_sums_problems
 from lockwarden.core.values.severity import Severity

@@ -7,7 +7,7 @@ from itertools import count
 import pytest
 from fakes.simulated_loop import SimulatedLoop
 
-from lockwarden.core.http.host_load import HostLoad
+from lockwarden.core.sources.http.host_load import HostLoad
 from lockwarden.core.system.release_timeouts import ReleaseTimeouts, track_download
 
 TIMEOUT = 60

@@ -7,11 +7,11 @@ import pytest
 from builders.configurations.blocks import calls, uses
 from builders.configurations.on_disk import types, write_files
 
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
-from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
-from lockwarden.core.tfconfig.parsing.names import is_configuration, select_configuration_files
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.terraform.configuration.parsing.files import ConfigurationLimits
+from lockwarden.core.terraform.configuration.parsing.names import is_configuration, select_configuration_files
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements
 from lockwarden.core.values.clients import Client
+from lockwarden.core.workspace.files.configuration_files import read_requirements_from_disk
 
 
 def read(repo: Path, folder: str = "root", limits: ConfigurationLimits | None = None) -> ConfigurationRequirements:

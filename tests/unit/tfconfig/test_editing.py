@@ -2,8 +2,8 @@
 
 import pytest
 
-from lockwarden.core.tfconfig.editing import parse_body, replace_strings
-from lockwarden.core.tfconfig.parsing.syntax import Attribute, Body, Span, UnreadableProblem
+from lockwarden.core.terraform.configuration.editing import parse_body, replace_strings
+from lockwarden.core.terraform.configuration.parsing.syntax import Attribute, Body, Span, UnreadableProblem
 from lockwarden.core.values.errors import OwnFileEditError
 
 NATIVE = """\ufeff# source = "a"
@@ -59,7 +59,7 @@ def test_json_template_expression_is_rejected(value: str) -> None:
 
 
 def test_edit_causing_syntax_error_is_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("lockwarden.core.tfconfig.editing.quote_hcl_string", lambda value: f'"{value}')
+    monkeypatch.setattr("lockwarden.core.terraform.configuration.editing.quote_hcl_string", lambda value: f'"{value}')
     first, _ = spans(parse_body(NATIVE, in_json=False))
     with pytest.raises(OwnFileEditError, match="line 8"):
         replace_strings(NATIVE, {first: "b"}, in_json=False)

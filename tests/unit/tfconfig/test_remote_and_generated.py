@@ -7,7 +7,7 @@ from builders.configurations.blocks import calls, uses
 from builders.configurations.on_disk import types, write_files
 from builders.configurations.remote_modules import SOURCE, read, unit
 
-from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
+from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules
 from lockwarden.core.values.clients import Client
 
 

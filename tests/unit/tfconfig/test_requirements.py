@@ -4,10 +4,10 @@ import pytest
 from builders.configurations.blocks import required
 from builders.tables import table
 
-from lockwarden.core.tfconfig.parsing.json_parser import parse_json_body
-from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
-from lockwarden.core.tfconfig.parsing.syntax import SourceFile, UnreadableProblem
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Module, build_module
+from lockwarden.core.terraform.configuration.parsing.json_parser import parse_json_body
+from lockwarden.core.terraform.configuration.parsing.native_parser import parse_native_body
+from lockwarden.core.terraform.configuration.parsing.syntax import SourceFile, UnreadableProblem
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements, Module, build_module
 from lockwarden.core.values.addresses import ProviderAddress
 
 

@@ -10,8 +10,8 @@ from lockwarden.core.audit.settings.client_configuration import ClientConfigurat
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.source_selection.configured_sources import ORIGINS
 from lockwarden.core.audit.source_selection.source_specs import parse_source_spec
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.platforms import Platform

@@ -2,7 +2,7 @@
 
 from builders.tables import table
 
-from lockwarden.core.values.amounts import format_count, format_size
+from lockwarden.core.values.text.amounts import format_count, format_size
 
 
 @table(

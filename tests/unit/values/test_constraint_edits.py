@@ -4,8 +4,8 @@ from itertools import product
 
 import pytest
 
-from lockwarden.core.fix.constraints.files import is_generated
-from lockwarden.core.tfconfig.editing import VersionLiteral, find_version_spans
+from lockwarden.core.commands.repair_plans.constraints.files import is_generated
+from lockwarden.core.terraform.configuration.editing import VersionLiteral, find_version_spans
 from lockwarden.core.values import Version
 from lockwarden.core.values.constraint_edits import edit_constraint
 from lockwarden.core.values.constraints import VersionConstraints

@@ -2,10 +2,10 @@
 
 import pytest
 
-from lockwarden.core.bundles.redaction import extract_url_secrets
-from lockwarden.core.http.server_messages import extract_server_message
-from lockwarden.core.values.source_redaction import redact_source
-from lockwarden.core.values.urls import redact_url
+from lockwarden.core.audit.bundles.redaction import extract_url_secrets
+from lockwarden.core.sources.http.server_messages import extract_server_message
+from lockwarden.core.values.urls.parsing import redact_url
+from lockwarden.core.values.urls.source_redaction import redact_source
 
 SECRET = "dmF1bHQ6djM6" * 8 + "/a+b=="
 

@@ -10,10 +10,10 @@ from msgspec import Struct, to_builtins
 
 from lockwarden.core.sources.protocols.registry_documents import read_services, read_versions
 from lockwarden.core.values.errors import BadAnswerError, InputError, Stage
-from lockwarden.core.values.go_addresses import read_url
 from lockwarden.core.values.go_json import BodyError, read_json
-from lockwarden.core.values.mirror_locations import check_mirror_hostname, network_mirror_location
-from lockwarden.core.values.urls import parse_http_url, resolve_url, validate_request_url
+from lockwarden.core.values.urls.go_addresses import read_url
+from lockwarden.core.values.urls.mirror_locations import check_mirror_hostname, network_mirror_location
+from lockwarden.core.values.urls.parsing import parse_http_url, resolve_url, validate_request_url
 
 VALID_URLS = (
     "https://m.test/a%20b/",

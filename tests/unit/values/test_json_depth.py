@@ -7,7 +7,7 @@ from builders.tables import table
 from hypothesis import given
 from hypothesis import strategies as st
 
-from lockwarden.core.cli_config.credentials.service_helpers import parse_helper_json
+from lockwarden.core.sources.cli_config.credentials.service_helpers import parse_helper_json
 from lockwarden.core.values.go_json import BodyLimitError, read_json
 from lockwarden.core.values.json_depth import check_json_depth
 

@@ -1,8 +1,7 @@
 import pytest
 from builders.tables import table
 
-from lockwarden.core.values.clients import OPENTOFU_REGISTRY, Client, ClientSettings
-from lockwarden.core.values.signing_keys import (
+from lockwarden.core.authentication.keys.signing_keys import (
     Conclusion,
     ConclusionKind,
     KeyEvaluation,
@@ -10,6 +9,7 @@ from lockwarden.core.values.signing_keys import (
     SignatureState,
     predict_client_result,
 )
+from lockwarden.core.values.clients import OPENTOFU_REGISTRY, Client, ClientSettings
 
 FIRST = "A" * 24 + "1111222233334444"
 SECOND = "B" * 24 + "5555666677778888"

@@ -2,7 +2,7 @@
 
 import msgspec
 
-from lockwarden.core.values.labels import LabelledEnum
+from lockwarden.core.values.text.labels import LabelledEnum
 
 
 class Status(LabelledEnum):

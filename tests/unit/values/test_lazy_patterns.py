@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from lockwarden.core.values.late_patterns import LazyPattern
+from lockwarden.core.values.text.late_patterns import LazyPattern
 
 
 def test_lazy_pattern_behaves_like_compiled_pattern() -> None:

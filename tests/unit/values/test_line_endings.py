@@ -2,7 +2,7 @@
 
 import pytest
 
-from lockwarden.core.values.line_ends import convert_crlf_to_lf
+from lockwarden.core.values.text.line_ends import convert_crlf_to_lf
 
 
 @pytest.mark.parametrize(

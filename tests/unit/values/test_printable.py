@@ -2,7 +2,7 @@
 
 from builders.tables import table
 
-from lockwarden.core.values.printable import escape_ci_commands, escape_controls, escape_log_line
+from lockwarden.core.values.text.printable import escape_ci_commands, escape_controls, escape_log_line
 
 
 @table(

@@ -9,10 +9,10 @@ from typing import Final
 
 import pytest
 
-from lockwarden.core.archives.oddities import OddityCode
-from lockwarden.core.lockfile.summaries import LockFileSummary
+from lockwarden.core.authentication.archives.oddities import OddityCode
 from lockwarden.core.reports.catalog.lookup import describe_problem_code, get_help_path
 from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.terraform.lockfile.summaries import LockFileSummary
 from lockwarden.core.values.archive_faults import ArchiveFault, image_code, package_code
 from lockwarden.core.values.code_meanings import Exit, Fix, Group, Ignore
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -24,7 +24,11 @@ CATALOG: Final = ROOT / "core" / "reports" / "catalog"
 OTHER_CODE_CALLS: Final = frozenset({"GitError", "UnknownRevisionError", "RegistryError", "_build_error"})
 """Callables whose `code` argument is not a problem code."""
 
-IMAGE_PATHS: Final = ("core/oci", "core/archives/tar.py", "core/archives/compression.py")
+IMAGE_PATHS: Final = (
+    "core/sources/oci",
+    "core/authentication/archives/tar.py",
+    "core/authentication/archives/compression.py",
+)
 """Modules that read image layers."""
 
 
@@ -64,7 +68,7 @@ def derived_codes() -> set[ProblemCode]:
         *(summary.code for summary in LockFileSummary),
         *(kind.code for kind in ChangeKind),
         *(ProblemCode(f"archive-{code}") for code in OddityCode if code is not OddityCode.NO_EXECUTABLE),
-        *(package_code(ArchiveFault[name]) for name in members("ArchiveFault", "core/cache")),
+        *(package_code(ArchiveFault[name]) for name in members("ArchiveFault", "core/sources/cache")),
         *(image_code(ArchiveFault[name]) for name in members("ArchiveFault", *IMAGE_PATHS)),
     }
 
@@ -74,7 +78,7 @@ def test_every_code_is_used() -> None:
     assert sorted(set(ProblemCode) - used) == []
 
 
-@pytest.mark.parametrize(("prefix", "locations"), [("package", ("core/cache",)), ("image", IMAGE_PATHS)])
+@pytest.mark.parametrize(("prefix", "locations"), [("package", ("core/sources/cache",)), ("image", IMAGE_PATHS)])
 def test_every_reachable_fault_has_own_code(prefix: str, locations: tuple[str, ...]) -> None:
     get_code = {"package": package_code, "image": image_code}[prefix]
     faults = {ArchiveFault[name] for name in members("ArchiveFault", *locations)}
@@ -90,7 +94,7 @@ def test_every_archive_fault_is_used() -> None:
 
 
 def test_every_lock_file_summary_is_used_with_unique_code() -> None:
-    assert members("LockFileSummary", "core/lockfile") == set(LockFileSummary.__members__)
+    assert members("LockFileSummary", "core/terraform/lockfile") == set(LockFileSummary.__members__)
     assert len({summary.code for summary in LockFileSummary}) == len(LockFileSummary)
     assert LockFileSummary.MISSING_SOURCE_ADDR_FOR_PROVIDER.code.value == "missing-source-addr-for-provider"
 

@@ -6,11 +6,11 @@ import random
 import pytest
 
 from lockwarden.core.audit.source_selection.source_specs import build_mirror_spec, name_sources
-from lockwarden.core.http.server_messages import extract_server_message
+from lockwarden.core.sources.http.server_messages import extract_server_message
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.mirror_locations import oci_mirror_location
-from lockwarden.core.values.source_redaction import redact_committed_source, redact_source
-from lockwarden.core.values.urls import format_mirror_url, redact_url
+from lockwarden.core.values.urls.mirror_locations import oci_mirror_location
+from lockwarden.core.values.urls.parsing import format_mirror_url, redact_url
+from lockwarden.core.values.urls.source_redaction import redact_committed_source, redact_source
 
 HOST = "https://files.example.test"
 HEX = "0123456789abcdef" * 4

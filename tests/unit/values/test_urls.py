@@ -7,9 +7,9 @@ import httpx
 import pytest
 from builders.tables import table
 
-from lockwarden.core.http.redirect_policy import resolve_redirect
+from lockwarden.core.sources.http.redirect_policy import resolve_redirect
 from lockwarden.core.values.errors import BadAnswerError, InvalidAddressError, Stage
-from lockwarden.core.values.urls import (
+from lockwarden.core.values.urls.parsing import (
     get_url_host,
     is_host_listed,
     join_url,

@@ -4,7 +4,7 @@ from builders.tables import table
 from textual.content import Content
 from textual.style import Style
 
-from lockwarden.core.values.web_links import web_link
+from lockwarden.core.values.urls.web_links import web_link
 from lockwarden.tui.render.links import render_link
 
 URLS = (

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 from fakes.git_commands import git
 
-from lockwarden.core.git.watching import note_git_state
 from lockwarden.core.system.watching import InputWatch, note_directory, note_file
+from lockwarden.core.workspace.git.watching import note_git_state
 
 
 def watch(directory: Path) -> InputWatch:

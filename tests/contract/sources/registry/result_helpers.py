@@ -3,11 +3,12 @@
 from builders.registry_runs import DARWIN, LINUX, WINDOWS, Registry
 from contract.sources.registry.conftest import ADDRESS
 
-from lockwarden.core.evidence.source_answers import Problem, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem import Problem
 from lockwarden.demo.packages import DemoPackage
 
 HOST = ADDRESS.split("/")[0]

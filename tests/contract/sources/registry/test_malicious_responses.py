@@ -6,7 +6,7 @@ from contract.sources.registry.conftest import ADDRESS, Publisher
 from servers.golden import GoldenWorld
 from servers.memory_transport import MemoryTransport
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
 from lockwarden.demo.world import Response
 
 

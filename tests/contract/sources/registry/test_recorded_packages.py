@@ -10,7 +10,7 @@ from builders.tables import table
 from servers.golden import WORLD, GoldenWorld
 from servers.memory_transport import MemoryTransport
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
 
 CASES: dict[str, Any] = json.loads((WORLD / "cases.json").read_bytes())["registry"]
 

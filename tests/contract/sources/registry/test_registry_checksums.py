@@ -19,8 +19,8 @@ from servers.golden import GoldenWorld
 from servers.https import make_world_handler
 from servers.memory_transport import MemoryTransport
 
-from lockwarden.core.evidence.observations import ComputedLocally, ListShape, ReportedByRegistry
-from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.authentication.evidence.observations import ComputedLocally, ListShape, ReportedByRegistry
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.clients import ClientSettings

@@ -17,9 +17,9 @@ from servers.golden import GoldenWorld
 from servers.https import make_world_handler
 from servers.memory_transport import MemoryTransport
 
-from lockwarden.core.evidence.events import LookupStarted, PackageChecked, PackageProgress, ignore_event
-from lockwarden.core.evidence.observations import SignedBy
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.evidence.events import LookupStarted, PackageChecked, PackageProgress, ignore_event
+from lockwarden.core.authentication.evidence.observations import SignedBy
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform

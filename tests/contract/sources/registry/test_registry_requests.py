@@ -10,13 +10,13 @@ from builders.registry_runs import LINUX, Registry
 from contract.sources.registry.conftest import ADDRESS, VERSION, Publisher
 from servers.https import ConnectionFault, FaultMode, HttpsServer, make_world_handler
 
-from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.evidence.events import ignore_event
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.keys.signing_keys import SignatureReport
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import ToolError
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import SignatureReport
 from lockwarden.core.values.versions import Version
 from lockwarden.demo.releases import DISCOVERY
 from lockwarden.demo.world import Response

@@ -22,7 +22,7 @@ from end_to_end.support.repositories.rule_changes import APPROVALS
 from end_to_end.support.tui.tui_state import accept_all
 
 from lockwarden import api
-from lockwarden.core.commands.loading import Selection
+from lockwarden.core.commands.loading.state import Selection
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.demo.releases import Release
 from lockwarden.demo.world import World

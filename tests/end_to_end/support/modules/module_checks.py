@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from servers.https import ConnectionFault, FaultMode, HttpsServer
 from servers.installed import CommandResult, Lockwarden
 
-from lockwarden.core.modules.model.module_lock import LockedModule, read_module_lock, update_module_lock
+from lockwarden.core.review.modules.model.module_lock import LockedModule, read_module_lock, update_module_lock
 from lockwarden.demo.world import Response
 
 OCI = f"oci://{HOST}/mods/vpc"

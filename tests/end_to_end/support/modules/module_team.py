@@ -15,11 +15,11 @@ from servers.https import HttpsServer
 from servers.in_process import run_in_process
 from servers.installed import Lockwarden
 
+from lockwarden.core.audit.modules.files import ModuleFilesOnDisk
 from lockwarden.core.audit.process_runtime import build_guarded_runtime
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.settings.options import AuditOptions
-from lockwarden.core.module_audit.files import ModuleFilesOnDisk
-from lockwarden.core.modules.rules.findings import collect_module_findings, compute_module_exit_code
+from lockwarden.core.review.modules.rules.findings import collect_module_findings, compute_module_exit_code
 from lockwarden.demo.world import Response
 
 JSON_HEADERS = (("Content-Type", "application/json"),)

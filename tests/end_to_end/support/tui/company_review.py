@@ -10,12 +10,12 @@ from fakes.driver import drive
 from msgspec.structs import replace
 
 from lockwarden.cli.interactive.review_setup import ReviewRun
-from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.client_configuration import ClientConfiguration
 from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.settings.user_settings import UserSettings
-from lockwarden.core.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
+from lockwarden.core.trust.approvals.read import read_approvals
 from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.tui.app import LockwardenApp

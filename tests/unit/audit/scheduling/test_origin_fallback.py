@@ -11,12 +11,13 @@ from msgspec.structs import replace
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.scheduling.origin_fallback import judge_packages
 from lockwarden.core.audit.scheduling.scheduler import AuditPlan, run_audit
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.events import ProviderPartlyAudited
-from lockwarden.core.evidence.left_out_origin import LeftOutOrigin
-from lockwarden.core.evidence.source_answers import HashList, Problem, SourceKind
+from lockwarden.core.authentication.evidence.events import ProviderPartlyAudited
+from lockwarden.core.authentication.evidence.left_out_origin import LeftOutOrigin
+from lockwarden.core.authentication.evidence.source_answers import HashList, SourceKind
 from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.causes import Cause
+from lockwarden.core.values.problem import Problem
 
 PUBLISHED = {LINUX: "linux", DARWIN: "darwin"}
 

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.scheduling.scheduler import AuditPlan, run_audit
-from lockwarden.core.evidence.events import ignore_event
+from lockwarden.core.authentication.evidence.events import ignore_event
 from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import POPULARITY, Platform

@@ -15,10 +15,16 @@ from lockwarden.core.audit.scheduling.ranked_slots import RankedSlots
 from lockwarden.core.audit.scheduling.release_queue import ReleaseQueue
 from lockwarden.core.audit.scheduling.scheduler import AuditPlan, run_audit
 from lockwarden.core.audit.scheduling.suspicion import is_suspicious
-from lockwarden.core.evidence.events import AuditPlanned, ProviderAudited, ProviderPartlyAudited, ignore_event
-from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.authentication.evidence.events import (
+    AuditPlanned,
+    ProviderAudited,
+    ProviderPartlyAudited,
+    ignore_event,
+)
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.problem import Problem
 
 SEEDS = {LINUX: "linux", DARWIN: "darwin", WINDOWS: "windows"}
 AUTO = PlatformChoice(requested=frozenset({LINUX}), explain=True)

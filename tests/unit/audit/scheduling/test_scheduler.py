@@ -10,17 +10,24 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.scheduling.scheduler import AuditPlan, run_audit
-from lockwarden.core.evidence.events import AuditEvent, AuditFinished, AuditPlanned, EventCallback, ProviderAudited
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
-from lockwarden.core.lockfile.model import LockedHash, LockedProvider
+from lockwarden.core.authentication.cosign.attestations import AttestationBundle
+from lockwarden.core.authentication.evidence.events import (
+    AuditEvent,
+    AuditFinished,
+    AuditPlanned,
+    EventCallback,
+    ProviderAudited,
+)
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.signing.cosign.attestations import AttestationBundle
 from lockwarden.core.system.budget import AuditLimits
+from lockwarden.core.terraform.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version

@@ -14,11 +14,11 @@ from lockwarden.core.audit.settings.user_settings import (
     read_user_settings,
     suggest_choice,
 )
-from lockwarden.core.cache.size_limit import DEFAULT_CACHE_SIZE
-from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
+from lockwarden.core.sources.cache.size_limit import DEFAULT_CACHE_SIZE
 from lockwarden.core.values.errors import SettingsError
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.terminals import ColourMode, GlyphSet
+from lockwarden.core.values.text.terminals import ColourMode, GlyphSet
 
 LINUX = Platform("linux", "amd64")
 DARWIN = Platform("darwin", "arm64")

@@ -11,23 +11,23 @@ from builders.registry_metadata import target
 from fakes.dask import Client, HangError, KilledWorker
 
 from lockwarden.core import __version__
-from lockwarden.core.backfill.cluster import worker_slots as seats_module
-from lockwarden.core.backfill.cluster.audit_tasks import AuditWorkerSettings, _WorkerResponse
-from lockwarden.core.backfill.cluster.connection import _check_versions
-from lockwarden.core.backfill.cluster.remote_packages import ClusterPackages
-from lockwarden.core.backfill.cluster.runner import ClusterEngine, ClusterTasks
-from lockwarden.core.backfill.cluster.worker_slots import WorkerSlots
-from lockwarden.core.backfill.settings import WorkSettings
-from lockwarden.core.bundles.model import ErrorRecord
-from lockwarden.core.cache.fresh_packages import FreshPackageStore
-from lockwarden.core.cache.package_metadata import ArchiveErrorRecord, PackageRecord
-from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.cache.user_key import UserKey
-from lockwarden.core.http.remote_workers import RemotePackageRequest
-from lockwarden.core.http.transport.settings import HttpSettings
-from lockwarden.core.registry_metadata.journal_lines import JournalLine, State
-from lockwarden.core.registry_metadata.model import compute_package_key
-from lockwarden.core.registry_metadata.plan import PlannedPackage
+from lockwarden.core.audit.bundles.model import ErrorRecord
+from lockwarden.core.extras.backfill.cluster import worker_slots as seats_module
+from lockwarden.core.extras.backfill.cluster.audit_tasks import AuditWorkerSettings, _WorkerResponse
+from lockwarden.core.extras.backfill.cluster.connection import _check_versions
+from lockwarden.core.extras.backfill.cluster.remote_packages import ClusterPackages
+from lockwarden.core.extras.backfill.cluster.runner import ClusterEngine, ClusterTasks
+from lockwarden.core.extras.backfill.cluster.worker_slots import WorkerSlots
+from lockwarden.core.extras.backfill.metadata.journal_lines import JournalLine, State
+from lockwarden.core.extras.backfill.metadata.model import compute_package_key
+from lockwarden.core.extras.backfill.metadata.plan import PlannedPackage
+from lockwarden.core.extras.backfill.settings import WorkSettings
+from lockwarden.core.sources.cache.fresh_packages import FreshPackageStore
+from lockwarden.core.sources.cache.package_metadata import ArchiveErrorRecord, PackageRecord
+from lockwarden.core.sources.cache.packages import PackageStore
+from lockwarden.core.sources.cache.user_key import UserKey
+from lockwarden.core.sources.http.remote_workers import RemotePackageRequest
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage, ToolError
 from lockwarden.core.values.hashes import Hash
@@ -58,7 +58,7 @@ REQUEST = RemotePackageRequest(
 def _poll_without_delay(monkeypatch: pytest.MonkeyPatch) -> None:
     """Poll the workers without delay."""
     for module in ("worker_slots", "runner", "remote_packages"):
-        monkeypatch.setattr(f"lockwarden.core.backfill.cluster.{module}.WORKER_POLL_SECONDS", 0.0)
+        monkeypatch.setattr(f"lockwarden.core.extras.backfill.cluster.{module}.WORKER_POLL_SECONDS", 0.0)
 
 
 def hash_batch(_: bytes, batch: bytes) -> bytes:

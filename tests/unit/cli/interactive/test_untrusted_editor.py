@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from lockwarden.cli.interactive.review_setup import LocalPrograms
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.values.errors import ToolError
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 
 def test_editor_inside_working_tree_is_rejected(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -9,7 +9,7 @@ from fakes.audit_runner import LINUX
 from fakes.lock_files import EDGE, every_verdict
 
 from lockwarden.cli.shared.progress import SharedProgress, format_log_line, show_progress
-from lockwarden.core.evidence.events import (
+from lockwarden.core.authentication.evidence.events import (
     AuditEvent,
     AuditPlanned,
     BytesArrived,
@@ -83,7 +83,7 @@ class TestUnderPreCommit:
         monkeypatch.setenv("PRE_COMMIT", "1")
         monkeypatch.setattr("lockwarden.cli.shared.progress.is_due", is_due)
         monkeypatch.setattr("lockwarden.cli.shared.progress._POLL_SECONDS", 0.01)
-        monkeypatch.setattr("lockwarden.core.evidence.pulse.STALL_SECONDS", 0)
+        monkeypatch.setattr("lockwarden.core.audit.progress.STALL_SECONDS", 0)
         return was_due
 
     def test_escaped_line_goes_to_the_terminal(self, monkeypatch, capsys) -> None:

@@ -7,7 +7,7 @@ import pytest
 import trustme
 from cryptography.hazmat.primitives import serialization
 
-from lockwarden.core.http.transport.client_certificates import load_client_certificate
+from lockwarden.core.sources.http.transport.client_certificates import load_client_certificate
 from lockwarden.core.values.errors import InputError
 
 PEM = serialization.Encoding.PEM

@@ -9,8 +9,8 @@ import httpcore
 import httpx
 from servers.authority import Authority
 
-from lockwarden.core.http.exchanges import HttpResponse, iter_body
-from lockwarden.core.http.transport.streams import BufferedTlsBackend
+from lockwarden.core.sources.http.exchanges import HttpResponse, iter_body
+from lockwarden.core.sources.http.transport.streams import BufferedTlsBackend
 
 CHUNKS = 6_400
 RECORD = 16 * 1024

@@ -7,9 +7,9 @@ import httpx
 import pytest
 from builders.tables import table
 
-from lockwarden.core.http.transport.connections import open_client
-from lockwarden.core.http.transport.proxies import select_proxy, uses_proxy
-from lockwarden.core.http.transport.settings import HttpSettings
+from lockwarden.core.sources.http.transport.connections import open_client
+from lockwarden.core.sources.http.transport.proxies import select_proxy, uses_proxy
+from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.system import environment as surroundings
 from lockwarden.core.values.errors import InputError
 

@@ -5,13 +5,17 @@ from datetime import UTC, datetime
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.calls import ModuleCall
-from lockwarden.core.modules.model.installed import InstalledState
-from lockwarden.core.modules.model.listing import ListedCall
-from lockwarden.core.modules.model.module_lock import MAX_FILES, LockComparison, LockedModule
-from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
-from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.modules.rules.acceptance import can_accept_in_bulk, find_acceptance_blocker, find_lock_blocker
+from lockwarden.core.review.modules.model.calls import ModuleCall
+from lockwarden.core.review.modules.model.installed import InstalledState
+from lockwarden.core.review.modules.model.listing import ListedCall
+from lockwarden.core.review.modules.model.module_lock import MAX_FILES, LockComparison, LockedModule
+from lockwarden.core.review.modules.model.pinning import Pinning, SourceClassification
+from lockwarden.core.review.modules.model.resolution import Resolved, Unresolved
+from lockwarden.core.review.modules.rules.acceptance import (
+    can_accept_in_bulk,
+    find_acceptance_blocker,
+    find_lock_blocker,
+)
 
 OLD, NEW = "a" * 40, "b" * 40
 UNRESOLVED = Unresolved(reason="it hangs", hint="")

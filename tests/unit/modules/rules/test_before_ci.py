@@ -7,16 +7,16 @@ from pathlib import Path
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.calls import ModuleCall
-from lockwarden.core.modules.model.installed import InstalledState
-from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
-from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind, LockedFilesStatus
-from lockwarden.core.modules.model.module_lock import LockComparison, LockedModule, compare_files
-from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
-from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.modules.rules.before_ci import WarningCase, find_bad_copies, leave_to_ci
-from lockwarden.core.modules.rules.review import ModuleReview
-from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
+from lockwarden.core.review.modules.model.calls import ModuleCall
+from lockwarden.core.review.modules.model.installed import InstalledState
+from lockwarden.core.review.modules.model.listing import ListedCall, ModuleListing
+from lockwarden.core.review.modules.model.lock_changes import LockChange, LockChangeKind, LockedFilesStatus
+from lockwarden.core.review.modules.model.module_lock import LockComparison, LockedModule, compare_files
+from lockwarden.core.review.modules.model.pinning import Pinning, SourceClassification
+from lockwarden.core.review.modules.model.resolution import Resolved, Unresolved
+from lockwarden.core.review.modules.rules.before_ci import WarningCase, find_bad_copies, leave_to_ci
+from lockwarden.core.review.modules.rules.review import ModuleReview
+from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules
 from lockwarden.core.values import Client
 
 ENTRY = LockedModule(source="a/b/c", version="", revision="a" * 40, files=(), by="Ada", at=datetime.now(UTC))

@@ -5,22 +5,22 @@ from datetime import UTC, datetime
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.calls import ModuleCall
-from lockwarden.core.modules.model.comparison import CopyComparison, CopyState
-from lockwarden.core.modules.model.installed import InstalledState
-from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind, LockedFilesStatus
-from lockwarden.core.modules.model.module_lock import LockComparison, LockedModule
-from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
-from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.modules.rules.findings import (
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.model.status import get_status_for_exit_code
+from lockwarden.core.review.modules.model.calls import ModuleCall
+from lockwarden.core.review.modules.model.comparison import CopyComparison, CopyState
+from lockwarden.core.review.modules.model.installed import InstalledState
+from lockwarden.core.review.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
+from lockwarden.core.review.modules.model.lock_changes import LockChange, LockChangeKind, LockedFilesStatus
+from lockwarden.core.review.modules.model.module_lock import LockComparison, LockedModule
+from lockwarden.core.review.modules.model.pinning import Pinning, SourceClassification
+from lockwarden.core.review.modules.model.resolution import Resolved, Unresolved
+from lockwarden.core.review.modules.rules.findings import (
     collect_module_findings,
     compute_module_exit_code,
     suggest_reviewing_relock,
 )
-from lockwarden.core.modules.rules.review import LockReview, ModuleReview, map_module_paths
-from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.model.status import get_status_for_exit_code
+from lockwarden.core.review.modules.rules.review import LockReview, ModuleReview, map_module_paths
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.hints import Action, suggests
 

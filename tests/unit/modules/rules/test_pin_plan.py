@@ -5,13 +5,13 @@ from datetime import UTC, datetime
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.calls import ModuleCall
-from lockwarden.core.modules.model.comparison import CopyComparison, CopyState
-from lockwarden.core.modules.model.listing import ListedCall
-from lockwarden.core.modules.model.module_lock import LockComparison, LockedModule
-from lockwarden.core.modules.model.pinning import Pinning, SourceClassification
-from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.modules.rules.pin_plan import (
+from lockwarden.core.review.modules.model.calls import ModuleCall
+from lockwarden.core.review.modules.model.comparison import CopyComparison, CopyState
+from lockwarden.core.review.modules.model.listing import ListedCall
+from lockwarden.core.review.modules.model.module_lock import LockComparison, LockedModule
+from lockwarden.core.review.modules.model.pinning import Pinning, SourceClassification
+from lockwarden.core.review.modules.model.resolution import Resolved, Unresolved
+from lockwarden.core.review.modules.rules.pin_plan import (
     explain_differing_copy,
     find_pin_blocker,
     get_pinned_source,

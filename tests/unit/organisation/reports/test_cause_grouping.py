@@ -7,13 +7,13 @@ from builders.run_results import locked, review_entries
 from msgspec.structs import replace
 
 from lockwarden.cli.commands.organisation import render_organisation_report
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.organisation.reports.builder import build_organisation_report
-from lockwarden.core.organisation.reports.html_page import render_organisation_html
-from lockwarden.core.organisation.reports.rows import OrganisationTables
+from lockwarden.core.extras.organisation.reports.builder import build_organisation_report
+from lockwarden.core.extras.organisation.reports.html_page import render_organisation_html
+from lockwarden.core.extras.organisation.reports.rows import OrganisationTables
 from lockwarden.core.values import Severity
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.causes import Cause
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 
 OUTAGE = Cause(code=ProblemCode.SOURCE_FAILED, status=503)

@@ -8,8 +8,8 @@ from builders.organisations import LINUX_ZH, mixed_organisation, organisation, r
 from builders.run_results import locked, review_entries
 
 from lockwarden.cli.commands.organisation import render_organisation_report
-from lockwarden.core.organisation.reports.result import OrganisationResult
-from lockwarden.core.organisation.reports.rows import OrganisationTables
+from lockwarden.core.extras.organisation.reports.result import OrganisationResult
+from lockwarden.core.extras.organisation.reports.rows import OrganisationTables
 from lockwarden.core.values import ProviderAddress
 
 

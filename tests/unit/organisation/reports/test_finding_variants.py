@@ -6,11 +6,11 @@ from builders.organisations import LINUX_ZH, SILENT, organisation, repository, r
 from msgspec.structs import replace
 
 from lockwarden.cli.commands.organisation import render_organisation_report
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.organisation.reports.rows import OrganisationTables
+from lockwarden.core.extras.organisation.reports.rows import OrganisationTables
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 PLANTED = zh("planted")
 FORMATS = ("text", "markdown", "html", "json")

@@ -21,9 +21,9 @@ from builders.run_results import review_entries
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import Observation, SignedBy
-from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.organisation.reports.inventory import Inventory, RepositoryReview, build_inventory
+from lockwarden.core.authentication.evidence.observations import Observation, SignedBy
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
+from lockwarden.core.extras.organisation.reports.inventory import Inventory, RepositoryReview, build_inventory
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.signing import Signing, get_signing_status
 

@@ -10,9 +10,9 @@ from builders.policies import STRANGER, key, policy
 from builders.review_contexts import build_context
 
 from lockwarden.cli.commands.organisation import render_organisation_report
-from lockwarden.core.organisation.reports.problems import list_problems
-from lockwarden.core.organisation.reports.rows import OrganisationTables
-from lockwarden.core.policy.model import NO_POLICY, DenyRule, Policy, Rule
+from lockwarden.core.extras.organisation.reports.problems import list_problems
+from lockwarden.core.extras.organisation.reports.rows import OrganisationTables
+from lockwarden.core.trust.policy.model import NO_POLICY, DenyRule, Policy, Rule
 
 PIN, OTHER_PIN = policy(key()), policy(key(STRANGER))
 BAN = Policy(path="ban.hcl", denials=(DenyRule(rule=Rule("ban.hcl", 1), reason="Leaked", signing_key=FINGERPRINT),))

@@ -24,16 +24,16 @@ from builders.run_results import KEY, locked, review_entries
 from msgspec.structs import replace
 
 from lockwarden.cli.commands.organisation import render_organisation_report
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.organisation.reports.html_page import render_organisation_html
-from lockwarden.core.organisation.reports.html_tables import TableBudget
-from lockwarden.core.organisation.reports.json_report import render_organisation_json
-from lockwarden.core.organisation.reports.result import OrganisationResult
-from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryStatus
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.extras.organisation.reports.html_page import render_organisation_html
+from lockwarden.core.extras.organisation.reports.html_tables import TableBudget
+from lockwarden.core.extras.organisation.reports.json_report import render_organisation_json
+from lockwarden.core.extras.organisation.reports.result import OrganisationResult
+from lockwarden.core.extras.organisation.reports.rows import OrganisationTables, RepositoryStatus
 from lockwarden.core.reports.html_text import build_element, build_raw_element, escape_html, render_untrusted
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.trust.approvals.model import Approvals
 
 ASSETS = Path(__file__).parents[4] / "cli"
 HOSTILE = "</script><script>x</script>\u202e[a](b)`|`\x1b]0;t\x07\u200b##[error]\udc80"

@@ -11,7 +11,7 @@ from fakes.repositories import AMD, WIDGET, Root, audit_roots, entry
 from msgspec.structs import replace
 
 from lockwarden.cli.commands.organisation import render_organisation_report
-from lockwarden.core.organisation.reports.rows import OrganisationTables
+from lockwarden.core.extras.organisation.reports.rows import OrganisationTables
 from lockwarden.core.reports.model.summary import summarize_run
 from lockwarden.core.reports.text.conclusion import build_conclusion
 

@@ -8,13 +8,13 @@ from builders.run_results import locked, make_run_result, review_entries
 from builders.sample_reviews import GOOD_HASHES, UNKNOWN_H1, origin, swapped, unreadable
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.reports.ci.github import render_annotations
 from lockwarden.core.reports.model.report import OLD_PROBLEMS_TITLE
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 LOCK = ".terraform.lock.hcl"
 CODES = [code for code in ProblemCode if code.startswith(("oci-", "sums-"))]

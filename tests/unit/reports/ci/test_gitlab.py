@@ -6,11 +6,11 @@ from builders.ci_reports import Entry, read_code_quality
 from builders.run_results import locked, review_entries
 from builders.sample_reviews import GADGET, GOOD_HASHES, UNKNOWN_H1, attacked, origin, unreadable
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports import sarif
 from lockwarden.core.reports.ci.gitlab import render_code_quality
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 
 def list_entries(*files: FileResult) -> list[Entry]:

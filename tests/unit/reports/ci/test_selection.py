@@ -8,13 +8,13 @@ from builders.review_contexts import make_review_context
 from builders.run_results import PATH, locked, make_run_result, review_entries
 from builders.sample_reviews import GOOD_HASHES, clean_review, partial_review, unreachable_review
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.ci.github import render_annotations
 from lockwarden.core.reports.ci.gitlab import render_code_quality
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.causes import Cause
+from lockwarden.core.values.problem import Problem
 
 Reader = Callable[[RunResult], list]
 pytestmark = pytest.mark.parametrize(

@@ -23,8 +23,7 @@ from builders.sample_reviews import (
 from builders.schema import violations
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import ApprovalSignature, DocumentVerdict
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.authentication.keys.schemes import EvidenceState, SignatureScheme
 from lockwarden.core.reports.json.context import StandardsJson
 from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.json.report import render_json_report
@@ -34,9 +33,10 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses
+from lockwarden.core.trust.approvals.model import ApprovalSignature, DocumentVerdict
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 
 DOCS = Path(__file__).parents[4] / "docs"
 SCHEMA = json.loads((DOCS / "report.schema.json").read_text(encoding="utf-8"))

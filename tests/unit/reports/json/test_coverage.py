@@ -9,7 +9,7 @@ from builders.coverage import archive, folder
 from builders.run_results import locked, make_run_result, review_entries
 from builders.schema import violations
 
-from lockwarden.core.evidence.source_answers import SourceResult
+from lockwarden.core.authentication.evidence.source_answers import SourceResult
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.values.hashes import Hash
 

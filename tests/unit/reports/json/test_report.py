@@ -33,13 +33,14 @@ from builders.schema import violations
 from fakes.oci_mirrors import CREDENTIALS, OCI, WIDGET, chain, oci_mirror
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
+from lockwarden.core.authentication.evidence.observations import ListShape
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.signers.key_use import collect_key_uses
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 

@@ -9,8 +9,7 @@ from builders.audits import LINUX, MIRROR, ORIGIN, audit, h1, make_cause, make_s
 from builders.run_results import locked, make_run_result, review_entries
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult, Suppression
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.reports.ci.gitlab import _omit_explained_hashes
 from lockwarden.core.reports.junit import FILE_CASE, render_junit
 from lockwarden.core.reports.markdown.report import markdown_report
@@ -22,6 +21,8 @@ from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.verdicts.reasons import ReasonKind, make_open_reason
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.causes import Cause
+from lockwarden.core.values.problem import Problem, Suppression
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 

@@ -11,7 +11,7 @@ from builders.schema import violations
 from msgspec.structs import replace
 
 from lockwarden.cli.shared.report_files import warn_truncated
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.reports import junit, sarif
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.model.limits import SizeBudget, join_within_limit

@@ -6,10 +6,10 @@ from pathlib import Path
 from builders.module_listings import make_module_listing
 from builders.schema import violations
 
-from lockwarden.core.modules.model.listing import ModuleListing
 from lockwarden.core.reports.model.module_lines import format_module_listings
 from lockwarden.core.reports.modules.json_listing import render_modules_json
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.modules.model.listing import ModuleListing
 from lockwarden.core.values.clients import Client
 
 SCHEMA = json.loads((Path(__file__).parents[4] / "docs" / "modules.schema.json").read_text(encoding="utf-8"))

@@ -4,9 +4,9 @@ import pytest
 from fakes.lock_files import MADE_UP, PLANTED
 from fakes.repositories import OLD, ROTATED, WIDGET, Root, audit_roots, build_view, entry, pin
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.problems import group_problems
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 
 def violate(constraint: str, root: str) -> Root:

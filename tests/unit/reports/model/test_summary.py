@@ -8,12 +8,13 @@ from builders.run_results import locked, make_run_result, review_entries
 from builders.sample_reviews import GOOD_HASHES, clean_review, origin
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.model.summary import summarize_root, summarize_run
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 
 def add_problem(review, **fields):

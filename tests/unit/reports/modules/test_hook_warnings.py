@@ -6,9 +6,9 @@ import pytest
 from builders.module_listings import make_module_listing
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.module_lock import compare_files
-from lockwarden.core.modules.rules.before_ci import ModuleWarning, WarningCase
 from lockwarden.core.reports.text.module_warnings import render_module_warnings
+from lockwarden.core.review.modules.model.module_lock import compare_files
+from lockwarden.core.review.modules.rules.before_ci import ModuleWarning, WarningCase
 from lockwarden.core.values import ProblemCode
 
 CODES = {

@@ -18,13 +18,6 @@ from builders.sarif_schema import VALIDATOR
 from builders.schema import violations
 from msgspec.structs import replace
 
-from lockwarden.core.modules.model.calls import ModuleCall
-from lockwarden.core.modules.model.comparison import CopyComparison, CopyState
-from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing
-from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKind
-from lockwarden.core.modules.model.module_lock import LockComparison, LockedModule
-from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.reports.ci.github import render_annotations
 from lockwarden.core.reports.ci.gitlab import render_code_quality
 from lockwarden.core.reports.json.report import render_json_report
@@ -38,6 +31,13 @@ from lockwarden.core.reports.sarif import relativize_paths, render_sarif
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.review.contents.package_diff import PackageFile, PackageTree, diff_packages
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.modules.model.calls import ModuleCall
+from lockwarden.core.review.modules.model.comparison import CopyComparison, CopyState
+from lockwarden.core.review.modules.model.listing import DiffedCall, ListedCall, ModuleListing
+from lockwarden.core.review.modules.model.lock_changes import LockChange, LockChangeKind
+from lockwarden.core.review.modules.model.module_lock import LockComparison, LockedModule
+from lockwarden.core.review.modules.model.resolution import Resolved, Unresolved
+from lockwarden.core.review.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.values.clients import Client
 
 DOCS = Path(__file__).parents[4] / "docs"

@@ -23,9 +23,8 @@ from builders.sample_reviews import (
 from markdown_it import MarkdownIt
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.observations import ComputedLocally, SignedBy
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
+from lockwarden.core.authentication.evidence.observations import ComputedLocally, SignedBy
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.reports.markdown.escaping import escape_markdown
 from lockwarden.core.reports.markdown.report import LIMIT, markdown_report
 from lockwarden.core.reports.model.grouping import abbreviate_providers
@@ -37,7 +36,9 @@ from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.reports.text.styling import Line, LineWidth, Page, Style, StyledText, Table, style_for_terminal
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version

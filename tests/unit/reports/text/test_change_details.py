@@ -9,8 +9,7 @@ from builders.run_results import locked, make_run_result, review_entries
 from builders.sample_reviews import GOOD_HASHES, UNKNOWN_H1, swapped
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.authentication.evidence.observations import ListShape
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.model.report import Mark
 from lockwarden.core.reports.model.result import FileResult, RunResult
@@ -18,6 +17,7 @@ from lockwarden.core.reports.review_page import render_review_page
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.values import ProblemCode, Severity, Version
+from lockwarden.core.values.problem import Problem
 
 MAC_HASHES = (zh(str(DARWIN)), h1(str(DARWIN)))
 BOTH_PLATFORMS = audit(origin_with(LINUX, DARWIN))

@@ -16,7 +16,7 @@ from builders.audits import (
 from builders.coverage import archive, folder
 from builders.run_results import locked, review_entries
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.reports.text.coverage import format_coverage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

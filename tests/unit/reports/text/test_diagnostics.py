@@ -5,12 +5,12 @@ from builders.audits import ADDRESS, LINUX, audit, origin_with, zh
 from builders.run_results import locked, make_run_result, review_entries
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.result import NO_LOCK_FILE, FileResult, RunResult
 from lockwarden.core.reports.text.diagnostics import build_diagnostics
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.hints import suggest_creating
+from lockwarden.core.values.problem import Problem
 
 
 def render_roots(**problems: Problem) -> str:

@@ -30,17 +30,18 @@ from builders.sample_reviews import (
 )
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome, Problem
-from lockwarden.core.policy.model import Policy, PolicyRequirement, Rule, TrustedMirror
+from lockwarden.core.authentication.evidence.source_answers import Outcome
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
+from lockwarden.core.authentication.keys.signing_keys import KeyEvaluation, SignatureState
 from lockwarden.core.reports.text.explain import explain_provider
 from lockwarden.core.reports.text.hash_table import format_source_result
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.review import Review
+from lockwarden.core.trust.policy.model import Policy, PolicyRequirement, Rule, TrustedMirror
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signature_schemes import SignatureScheme
-from lockwarden.core.values.signing_keys import KeyEvaluation, SignatureState
 
 
 def explain(review: Review) -> list[str]:

@@ -16,7 +16,7 @@ from lockwarden.core.reports.text.styling import (
     style_for_terminal,
     style_severity_prefix,
 )
-from lockwarden.core.values.terminals import GlyphSet
+from lockwarden.core.values.text.terminals import GlyphSet
 
 COLOURED = Page(colours=True)
 REPORT = StyledText.from_blocks(

@@ -18,11 +18,12 @@ from builders.sample_reviews import (
 )
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import SourceResult
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.changes import describe_base
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.review import Review
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version

@@ -7,9 +7,9 @@ from builders.reading import parse
 from builders.reviews import HEADER
 from builders.tables import table
 
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.client_changes import check_client_change
 from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.severity import Severity
 

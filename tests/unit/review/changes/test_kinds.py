@@ -22,10 +22,7 @@ from builders.reviews import entry, entry_text, lock_file, review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.verdicts import ApprovalVerdict
-from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.model import Policy
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.reports.model.findings import collect_provider_findings
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
 from lockwarden.core.review.changes.model import EntryChange
@@ -33,6 +30,9 @@ from lockwarden.core.review.changes.rules import classify_change
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.severity import Severity

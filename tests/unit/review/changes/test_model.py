@@ -9,7 +9,6 @@ from builders.run_results import make_run_result
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.changes.model import EntryChange, diff_entry, find_removed_entries
@@ -19,6 +18,7 @@ from lockwarden.core.review.model.rows import Moved
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash

@@ -11,13 +11,13 @@ from builders.audits import LINUX, h1, zh
 from builders.reading import SECOND_READER, edited
 from builders.reviews import HEADER, entry_text
 
-from lockwarden.core.coverage.cells import add_readonly_note
-from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome
-from lockwarden.core.lockfile.edit import HashChange
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.review.coverage.cells import add_readonly_note
+from lockwarden.core.review.coverage.outcomes import Coverage, CoverageOutcome
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.edit import HashChange
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.workspace.files.client_lock_files import read_for_client, reinterpret_for_client

@@ -11,8 +11,7 @@ from builders.reviews import HEADER, entry, entry_text, lock_file, review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.changes.other_versions import (
     VersionHashes,
@@ -25,6 +24,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.severity import Severity

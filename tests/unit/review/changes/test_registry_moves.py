@@ -7,7 +7,7 @@ from builders.reviews import entry_text, lock_file
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome, SourceKind
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.review.changes.kinds import ChangeContext, ChangeKind
 from lockwarden.core.review.changes.move_rules import compare_across_registries
 from lockwarden.core.review.changes.registry_moves import find_registry_moves, iter_equivalent_addresses

@@ -7,8 +7,6 @@ from builders.reviews import entry, entry_text, lock_file
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem, Suppression
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.removal_rules import (
     check_removed_entries,
     check_unreadable_removal,
@@ -16,16 +14,18 @@ from lockwarden.core.review.changes.removal_rules import (
 )
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
-from lockwarden.core.tfconfig.inputs.downloads import CallFailure, RemoteCall, UnreadCause
-from lockwarden.core.tfconfig.requirements import (
+from lockwarden.core.terraform.configuration.inputs.downloads import CallFailure, RemoteCall, UnreadCause
+from lockwarden.core.terraform.configuration.requirements import (
     NOTHING_REQUIRED,
     ConfigurationRequirements,
     ProviderRequirement,
     UnreadCall,
 )
-from lockwarden.core.tfconfig.unknowns.unread_parts import UnreadPart
+from lockwarden.core.terraform.configuration.unknowns.unread_parts import UnreadPart
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values.problem import Problem, Suppression
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 

@@ -9,19 +9,19 @@ from builders.review_contexts import TODAY, build_context
 from builders.reviews import entry
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.left_out_origin import LeftOutOrigin
-from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.policy.edit import parse_generated_policy
-from lockwarden.core.policy.model import NO_POLICY
+from lockwarden.core.authentication.evidence.left_out_origin import LeftOutOrigin
+from lockwarden.core.authentication.evidence.source_answers import Outcome
+from lockwarden.core.authentication.keys.official import HASHICORP, OPENTOFU
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.changes.precedents import Precedents, select_other_versions
 from lockwarden.core.review.changes.signer_rules import has_other_signer
 from lockwarden.core.review.checks.accepted_signers import find_stand_in, judge_signer
 from lockwarden.core.review.signers.pin_plans import AcceptedRelease, MergeAdvice, find_pin_needs
+from lockwarden.core.trust.policy.edit import parse_generated_policy
+from lockwarden.core.trust.policy.model import NO_POLICY
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.hints import find_remedy
-from lockwarden.core.values.official_keys import HASHICORP, OPENTOFU
 from lockwarden.core.values.remedies import LockVersion, PinKey
 
 AWS, WIDGET, TOFU_AWS, TOFU_OCI, TOFU_WIDGET = (

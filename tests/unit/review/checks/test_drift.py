@@ -3,7 +3,6 @@
 from builders.reading import parse
 from builders.reviews import HEADER, entry_text
 
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.checks.drift import (
     Drift,
     DriftKind,
@@ -11,6 +10,7 @@ from lockwarden.core.review.checks.drift import (
     find_dual_registry_providers,
     sort_drift_by_severity,
 )
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.versions import Version

@@ -7,8 +7,7 @@ from builders.reviews import lock_file
 from builders.run_results import locked
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.changes.removal_rules import check_removed_entries
 from lockwarden.core.review.checks.configuration_rules import (
     check_configuration,
@@ -18,8 +17,8 @@ from lockwarden.core.review.checks.configuration_rules import (
 )
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.model.context import RequiredPlatforms, ReviewContext
-from lockwarden.core.tfconfig.inputs.downloads import CallFailure, RemoteCall, UnreadCause
-from lockwarden.core.tfconfig.requirements import (
+from lockwarden.core.terraform.configuration.inputs.downloads import CallFailure, RemoteCall, UnreadCause
+from lockwarden.core.terraform.configuration.requirements import (
     ConfigurationRequirements,
     InvalidFile,
     InvalidRequirement,
@@ -27,6 +26,7 @@ from lockwarden.core.tfconfig.requirements import (
     ProviderRequirement,
     UnreadCall,
 )
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hints import Action

@@ -26,15 +26,15 @@ from builders.review_contexts import build_context
 from builders.reviews import entry
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.evidence.source_answers import Outcome, SourceKind, SourceResult
-from lockwarden.core.policy.model import NO_POLICY, OtherKey, Policy, Rule
+from lockwarden.core.authentication.evidence.recorded import RecordedEvidence
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceKind, SourceResult
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.policy.model import NO_POLICY, OtherKey, Policy, Rule
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.signature_schemes import SignatureScheme
 
 AWS_MANIFEST = Hash("zh:9b12af85486a96aedd8d7984b0ff811a4b42e3d88dad1a3fb4c0b580d04fa425")
 OTHER_MANIFEST = Hash("zh:f569b65999264a9416862bca5cd2a6177d94ccb0424f3a4ef424428912b9cb3c")

@@ -16,7 +16,7 @@ from builders.audits import (
 )
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.review.checks.recorded_sources import ExtraHashes, find_extra_hashes
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.hashes import Hash

@@ -25,16 +25,17 @@ from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import NO_APPROVALS, Approvals
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
-from lockwarden.core.policy.model import PolicyRequirement, TrustedMirror
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 from lockwarden.core.review.checks.requirements import check_allowed_address
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
+from lockwarden.core.trust.approvals.model import NO_APPROVALS, Approvals
+from lockwarden.core.trust.policy.model import PolicyRequirement, TrustedMirror
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import SignatureState
 
 OWN = (h1("linux_amd64"), zh("linux_amd64"))
 

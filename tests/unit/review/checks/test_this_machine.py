@@ -6,7 +6,7 @@ from builders.coverage import archive
 from builders.reviews import entry, entry_text, lock_file
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, PackageFacts
 from lockwarden.core.review.changes.model import BaseSide, SideRole
 from lockwarden.core.review.checks import this_machine
 from lockwarden.core.review.evaluation.entry import review_provider

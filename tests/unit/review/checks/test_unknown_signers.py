@@ -4,21 +4,21 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.evidence.observations import Document
-from lockwarden.core.evidence.source_answers import (
+from lockwarden.core.authentication.evidence.observations import Document
+from lockwarden.core.authentication.evidence.source_answers import (
     DIRECT,
     Audit,
     DocumentSignature,
     Outcome,
-    Problem,
     SourceKind,
     SourceRef,
     SourceResult,
 )
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.keys.signing_keys import Conclusion, ConclusionKind
 from lockwarden.core.review.checks.denials import check_denied_signers
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
-from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind
+from lockwarden.core.values.problem import Problem
 
 DENY = f'deny {{\n signing_key = "{"A" * 40}"\n reason = "leaked"\n}}\n'
 PIN = f'signing_key "{"B" * 40}" {{\n providers = ["*/*/*"]\n}}\n'

@@ -9,8 +9,8 @@ from lockwarden.core.review.checks.unread_modules import (
     report_not_read,
     select_changed_calls,
 )
-from lockwarden.core.tfconfig.inputs.downloads import CallFailure, RemoteCall, UnreadCause
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall
+from lockwarden.core.terraform.configuration.inputs.downloads import CallFailure, RemoteCall, UnreadCause
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements, UnreadCall
 from lockwarden.core.values import Client
 
 FAILED, UNSUPPORTED, COMPUTED = UnreadCause.DOWNLOAD_FAILED, UnreadCause.UNSUPPORTED, UnreadCause.COMPUTED

@@ -1,8 +1,8 @@
 """An unread part counts as changed only if it differs from every base revision."""
 
 from lockwarden.core.review.checks.unread_modules import select_changed_parts
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.unknowns.unread_parts import UnreadPart
+from lockwarden.core.terraform.configuration.requirements import ConfigurationRequirements
+from lockwarden.core.terraform.configuration.unknowns.unread_parts import UnreadPart
 
 PART = UnreadPart(reason="computed", origin="new", input_path="vendor/net")
 

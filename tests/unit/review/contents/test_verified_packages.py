@@ -8,7 +8,8 @@ from fakes.lock_files import HEADER, block, signed
 from fakes.releases import DIRECT, FINGERPRINT, absent, audit, h1, mirror, origin, release, silent
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts
+from lockwarden.core.authentication.keys.schemes import SignatureScheme, Signer
 from lockwarden.core.review.contents.verified_packages import (
     UnavailablePackage,
     explain_unverified,
@@ -23,7 +24,7 @@ from lockwarden.core.review.model.restrictions import Restriction, RestrictionKi
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings, Platform, ProblemCode, Severity
 from lockwarden.core.values.go_builds import MissingBuild
-from lockwarden.core.values.signature_schemes import SignatureScheme, Signer
+from lockwarden.core.values.problem import Problem
 
 NAMES = "linux_amd64", "darwin_arm64", "windows_amd64"
 LINUX, MAC, WINDOWS = map(Platform.parse, NAMES)

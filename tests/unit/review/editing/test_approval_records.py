@@ -8,11 +8,11 @@ from fakes.pull_request import ANVIL, GAUGE, KILN, build_change_review, build_ch
 from fakes.reviews import apply_choices, audited, edge, not_audited
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.review.editing.recording import build_approval, filter_approvable_rows
 from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.values import Platform
 from lockwarden.core.values.hashes import Hash
 

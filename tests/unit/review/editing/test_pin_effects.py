@@ -4,13 +4,13 @@ from builders.reading import parse
 from fakes.lock_files import HEADER, block, signed
 from fakes.releases import audit, origin, release
 
-from lockwarden.core.policy.edit import parse_generated_policy
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.editing.pin_effects import KeyInUse, list_keys_in_use
 from lockwarden.core.review.editing.policy_effects import find_new_failures
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
+from lockwarden.core.trust.policy.edit import parse_generated_policy
 from lockwarden.core.values import Client, ClientSettings, Hash
 
 ADDRESS = "registry.opentofu.org/acme/widget"

@@ -4,8 +4,8 @@ import pytest
 from fakes.lock_files import PLANTED
 from fakes.repositories import NEW_KEY, OLD, OTHERS, ROTATED, WIDGET, Root, audit_roots, entry, lock_path, pin
 
-from lockwarden.core.policy.edit import parse_generated_policy
 from lockwarden.core.review.editing.policy_effects import find_new_failures, list_unpinned
+from lockwarden.core.trust.policy.edit import parse_generated_policy
 from lockwarden.tui.state.files import iter_reviews
 
 OLD_PIN, NEW_PIN = pin(OLD.key.fingerprint), pin(NEW_KEY.fingerprint)

@@ -10,11 +10,11 @@ from fakes.pull_request import KILN, POLICY, build_change_review, build_change_s
 from fakes.repositories import OLD, ROTATED, Root, audit_roots, entry, pin
 from fakes.reviews import SUSPECT, apply_choices
 
-from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.review.editing.propagation import compute_step, propagate_step
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.review import Review
+from lockwarden.core.trust.approvals.read import read_approvals
 from lockwarden.core.values.clients import ClientSettings
 
 NEW = HashKey.from_hash(NULL.address, NULL.zh("linux_arm64"))

@@ -19,7 +19,7 @@ from builders.review_contexts import build_context
 from builders.reviews import review
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.editing.write_warnings import (
     Consequence,
     apply_decisions,

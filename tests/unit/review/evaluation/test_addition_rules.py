@@ -25,11 +25,10 @@ from fakes.other_roots import without_other_roots
 from msgspec.structs import replace
 from msgspec.structs import replace as replace_fields
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.conflicts.merge import MergeChoices
-from lockwarden.core.conflicts.resolution import resolve_conflict
-from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
-from lockwarden.core.policy.model import Policy, combine_policies
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceRef, SourceResult
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
+from lockwarden.core.extras.conflicts.merge import MergeChoices
+from lockwarden.core.extras.conflicts.resolution import resolve_conflict
 from lockwarden.core.review.editing.bulk_decisions import decide_next
 from lockwarden.core.review.editing.propagation import compute_step, propagate_step
 from lockwarden.core.review.editing.write_warnings import build_provider_matrix
@@ -37,9 +36,10 @@ from lockwarden.core.review.hints.planner import plan_cells
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
 from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.review import Review
+from lockwarden.core.trust.approvals.model import Approvals
+from lockwarden.core.trust.policy.model import Policy, combine_policies
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.hints import Action, Hint, quote_command, suggests
-from lockwarden.core.values.signature_schemes import SignatureScheme
 
 SIGNED = policy(requirement(signed=True))
 

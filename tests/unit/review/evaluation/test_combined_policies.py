@@ -6,13 +6,13 @@ from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file, review
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.policy.model import NO_POLICY, Policy, combine_policies
 from lockwarden.core.review.evaluation.combined_policies import merge_strictest
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.approvals.model import Approvals
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy, combine_policies
 
 OWN = (h1("linux_amd64"), zh("linux_amd64"))
 GOOD = audit(origin_with(LINUX))

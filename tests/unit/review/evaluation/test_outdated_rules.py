@@ -4,13 +4,13 @@ import pytest
 from builders.audits import ADDRESS
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.evaluation.outdated_rules import add_outdated_objections
 from lockwarden.core.review.hints.planner import plan_entry
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
 from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import ProblemCode, Severity, Version
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.remedies import UpdateBranch
 
 ENTRY = LockedProvider(address=ADDRESS, version=Version(1, 0, 0), constraints="", hashes=(), line=1)

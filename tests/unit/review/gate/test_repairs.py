@@ -7,11 +7,11 @@ from builders.audits import h1
 from builders.reviews import entry
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.gate.releases import check_new_problems, find_new_problems
 from lockwarden.core.values import ClientSettings, ProblemCode, Severity
 from lockwarden.core.values.hints import Action, suggest_fix, suggests
+from lockwarden.core.values.problem import Problem
 
 
 def review_with_error(version: str, code: ProblemCode):

@@ -2,14 +2,14 @@
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.fix.model import EntryFix, FixRefusedError
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.commands.repair_plans.model import EntryFix, FixRefusedError
 from lockwarden.core.review.hints.planner import plan_file_problem
 from lockwarden.core.review.listing.bumps import SignerChange, compare_signers
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, FixRun
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Action, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.hints import Command, find_remedy, quote_command, suggest_fix, suggests
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.remedies import LockVersion
 
 ADDRESS = ProviderAddress.parse("registry.terraform.io/acme/widget")

@@ -24,10 +24,7 @@ from fakes.mirror_comparisons import (
 from fakes.releases import DIRECT, MIRROR, absent, audit, mirror, origin, silent
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, SourceKind, SourceResult
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceKind, SourceResult
 from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches
 from lockwarden.core.review.mirrors.comparison import (
     MirrorStatus,
@@ -48,7 +45,10 @@ from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.replacements.model import LockRecord, ReleaseEvidence
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.trust.approvals.read import read_approvals
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import ProblemCode, ProviderAddress
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

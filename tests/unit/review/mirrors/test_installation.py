@@ -7,12 +7,12 @@ from fakes.lock_files import HEADER, block
 from fakes.releases import DIRECT, audit, mirror, origin, release, silent
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.mirrors.installation import has_package_failed, is_accepted_by_init
 from lockwarden.core.review.mirrors.selection import find_release_blocker
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings, Hash, ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 LINUX, MAC = "linux_amd64", "darwin_arm64"
 ADDRESS = "registry.opentofu.org/acme/widget"

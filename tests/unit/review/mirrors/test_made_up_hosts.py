@@ -9,11 +9,11 @@ from fakes.lock_files import HEADER, block
 from fakes.releases import DIRECT, audit, mirror, release, silent
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.mirrors.made_up_hosts import has_made_up_host
+from lockwarden.core.trust.approvals.read import read_approvals
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import ProblemCode
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import Stage
 
 LINUX, MAC = "linux_amd64", "darwin_arm64"

@@ -15,7 +15,7 @@ from fakes.mirror_comparisons import (
 )
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import SignedBy
+from lockwarden.core.authentication.evidence.observations import SignedBy
 from lockwarden.core.review.mirrors.comparison import MirrorStatus, compare_mirror
 from lockwarden.core.review.mirrors.groups import group_packages
 from lockwarden.core.review.mirrors.rejections import Rejection

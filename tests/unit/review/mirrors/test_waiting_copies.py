@@ -15,10 +15,10 @@ from fakes.mirror_comparisons import (
 from fakes.releases import mirror, origin
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, compare_mirror
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
+from lockwarden.core.trust.approvals.read import read_approvals
 from lockwarden.core.values import Platform
 
 OWN, PLANTED = WIDGET.h1(LINUX, build="rebuilt"), WIDGET.h1(LINUX, build="planted")

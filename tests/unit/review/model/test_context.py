@@ -21,10 +21,8 @@ from builders.review_errors import find_top_error
 from builders.reviews import entry_text, lock_file, review
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.source_answers import Outcome, Problem
-from lockwarden.core.policy.applied_policy import apply_policy
+from lockwarden.core.authentication.evidence.observations import ListShape
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.model.context import build_evidence as under
@@ -34,7 +32,10 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
+from lockwarden.core.trust.approvals.model import Approvals
+from lockwarden.core.trust.policy.applied_policy import apply_policy
 from lockwarden.core.values.clients import ClientSettings
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 

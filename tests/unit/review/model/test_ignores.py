@@ -10,15 +10,16 @@ from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, Problem
-from lockwarden.core.policy.model import Policy, combine_policies
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.ignores import select_ignores
+from lockwarden.core.trust.policy.model import Policy, combine_policies
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import PolicyError
+from lockwarden.core.values.problem import Problem
 
 TOP = Path("/repository")
 TODAY = date(2027, 6, 30)

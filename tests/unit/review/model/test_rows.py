@@ -19,7 +19,7 @@ from builders.audits import (
     zh_list,
 )
 
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.model.rows import (
     MANIFEST,
     NOT_A_PACKAGE,

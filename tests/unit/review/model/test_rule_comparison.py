@@ -3,9 +3,9 @@
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.rule_comparison import RootOutcome, RuleComparison, RuleEdit, compare_approvals
+from lockwarden.core.trust.approvals.read import read_approvals
 
 H1 = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
 APPROVAL = f"""approval "example.test/acme/widget" {{

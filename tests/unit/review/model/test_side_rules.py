@@ -4,11 +4,11 @@ import pytest
 from builders.audits import h1, zh
 from builders.review_contexts import approval
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.model.applied_rules import Rules
 from lockwarden.core.review.model.side_rules import relax_inherited
+from lockwarden.core.trust.approvals.model import Approvals
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 
 @pytest.mark.parametrize(("own", "inherited"), [(Severity.ERROR, Severity.WARNING), (Severity.NOTE, Severity.NOTE)])

@@ -4,12 +4,10 @@ import pytest
 from builders.audits import DARWIN, LINUX, MIRROR, ORIGIN, audit, h1, make_source_result, zh
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import (
+from lockwarden.core.authentication.evidence.source_answers import (
     Audit,
     Outcome,
     PackageFacts,
-    Problem,
     RegistryDate,
     SourceKind,
     SourceResult,
@@ -21,7 +19,9 @@ from lockwarden.core.review.outages.failed_requests import (
 )
 from lockwarden.core.review.signers.origin_proposal import is_in_house_on_public_host, propose_origin_patterns
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.errors import Stage
+from lockwarden.core.values.problem import Problem
 
 PUBLIC, PRIVATE, MADE_UP = "registry.terraform.io", "registry.corp.test", "terraform.local"
 SERVED = PackageFacts(platform=LINUX, outcome=Outcome.ANSWERED, zh=zh("linux"), h1_directory=h1("linux"))

@@ -4,11 +4,12 @@ import pytest
 from builders.audits import DARWIN, LINUX, MIRROR, ORIGIN, audit, h1, make_source_result, zh
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.review.outages.lost_providers import find_unrecordable_losses, may_show_loss
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
-from lockwarden.core.values.token_aliases import alias_location
+from lockwarden.core.values.causes import Cause
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.urls.token_aliases import alias_location
 
 ADDRESSES = ("registry.terraform.io/acme/widget", "registry.corp.test/acme/widget")
 FOR_LINUX = PackageFacts(platform=LINUX, outcome=Outcome.ANSWERED, zh=zh("linux"), h1_directory=h1("linux"))

@@ -25,12 +25,12 @@ from builders.review_contexts import TODAY, approval, build_context, make_review
 from builders.reviews import review
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.policy.model import NO_POLICY, OtherKey, Rule, combine_policies
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.evidence.source_answers import Outcome
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.trust.policy.model import NO_POLICY, OtherKey, Rule, combine_policies
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import Hash
-from lockwarden.core.values.signature_schemes import SignatureScheme
 
 DECLARED = read_policy(
     f'sources {{\nproviders = ["{ADDRESS}"]\nin_house = true\n}}'.encode(), path="p.hcl", folder=Path()

@@ -2,10 +2,10 @@
 
 import pytest
 
-from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
 from lockwarden.core.review.own_builds.publisher_or_stranger import has_unknown_publisher, may_be_in_house
+from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values import ProviderAddress, Version
 
 

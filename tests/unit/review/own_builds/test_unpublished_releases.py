@@ -6,13 +6,14 @@ from builders.review_contexts import build_context
 from builders.reviews import entry
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.changes.precedents import Precedents, identify_release
 from lockwarden.core.review.own_builds.unpublished_releases import check_contradicted_release
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.mirrored_archives import find_unchanged_archives
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.hints import find_remedy
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.remedies import LockVersion
 
 NEW, OLD = entry(h1("new")), entry(h1("old"), version="0.1.0")

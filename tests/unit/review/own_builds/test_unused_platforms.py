@@ -28,7 +28,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import build_review, index_by_release
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
-from lockwarden.core.evidence.source_answers import Outcome, SourceKind
+from lockwarden.core.authentication.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.evaluation.final_errors import keep_final_errors
 from lockwarden.core.review.mirrors.approval import build_record

@@ -6,7 +6,7 @@ from builders.conflicts import conflict_markers, make_conflict, review_conflict_
 from builders.reviews import HEADER, entry, entry_text
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.repairs.outgoing_entries import count_unknown_h1, infer_h1_platforms
 from lockwarden.core.review.repairs.repair_rules import find_replaced_platforms
@@ -15,6 +15,7 @@ from lockwarden.core.values import ClientSettings, ProblemCode, Severity
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.hints import Action, suggests
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem import Problem
 
 
 @pytest.mark.parametrize(

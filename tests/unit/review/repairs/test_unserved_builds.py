@@ -5,9 +5,9 @@ from builders.audits import LINUX, MIRROR, audit, h1, make_source_result, origin
 from builders.reviews import review
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.repairs.unserved_builds import find_own_build_failure
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 TIMEOUT = Problem(code=ProblemCode.AUDIT_OUT_OF_TIME, severity=Severity.WARNING, message="")
 

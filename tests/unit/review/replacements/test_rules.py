@@ -5,11 +5,11 @@ from fakes.mirror_comparisons import change_package, load_context, record_rebuil
 from fakes.releases import audit, h1, mirror, origin, release, zh
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.review.model.applied_rules import Rules
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.replacements.model import Answer, LockRecord, NewPackages, ReleaseEvidence
 from lockwarden.core.review.replacements.rules import judge_packages
+from lockwarden.core.trust.approvals.read import read_approvals
 from lockwarden.core.values import Version
 
 LINUX, MAC = "linux_amd64", "darwin_arm64"

@@ -8,7 +8,7 @@ from builders.audits import DARWIN, LINUX, MIRROR, ORIGIN, audit, h1, make_sourc
 from builders.reviews import entry
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, SourceResult
 from lockwarden.core.review.replacements.model import select_package_hashes
 from lockwarden.core.review.replacements.served import ServedRelease
 from lockwarden.core.values import Hash

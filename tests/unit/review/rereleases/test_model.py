@@ -7,18 +7,18 @@ from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.registry_metadata.journal_lines import JournalLine, Subject
-from lockwarden.core.registry_metadata.journal_lines import State as JournalState
+from lockwarden.core.extras.backfill.metadata.journal_lines import JournalLine, Subject
+from lockwarden.core.extras.backfill.metadata.journal_lines import State as JournalState
+from lockwarden.core.extras.compare.journal_records import (
+    MAX_DOWNLOAD_RECORDS,
+    find_download_records,
+    find_journaled_packages,
+)
 from lockwarden.core.reports.json.rereleases import RereleaseJson
 from lockwarden.core.reports.text.rereleases import format_rereleases
 from lockwarden.core.review.changes.other_versions import collect_origin_signers
 from lockwarden.core.review.contents.package_diff import PackageDiff, PackageFile, PackageTree
-from lockwarden.core.review.rereleases.download_records import (
-    MAX_DOWNLOAD_RECORDS,
-    DownloadOutcome,
-    find_download_records,
-    find_journaled_packages,
-)
+from lockwarden.core.review.rereleases.download_records import DownloadOutcome
 from lockwarden.core.review.rereleases.model import (
     MAX_CANDIDATES,
     OriginState,

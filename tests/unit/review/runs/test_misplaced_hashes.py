@@ -19,8 +19,7 @@ from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import NOT_A_PACKAGE
@@ -28,6 +27,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.runs.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.approvals.model import Approvals
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash

@@ -9,10 +9,10 @@ from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import NO_APPROVALS
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.runs.skipped_entries import find_skipped_providers
+from lockwarden.core.trust.approvals.model import NO_APPROVALS
 from lockwarden.core.values.clients import ClientSettings
 
 HASHES = h1("linux"), zh("linux")

@@ -10,8 +10,7 @@ from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals, ApprovalSignature, DocumentVerdict
-from lockwarden.core.policy.model import NO_POLICY, Policy
+from lockwarden.core.authentication.keys.schemes import EvidenceState, SignatureScheme
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.review.model.decisions import Decision
@@ -20,9 +19,10 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.other_signatures import collect_run_signings
 from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.approvals.model import NO_APPROVALS, Approval, Approvals, ApprovalSignature, DocumentVerdict
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
 from lockwarden.core.values.versions import Version
 
 IN_HOUSE = h1("built in house")

@@ -7,10 +7,10 @@ from builders.review_contexts import approval
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals, DocumentVerdict
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.keys.schemes import EvidenceState, SignatureScheme
 from lockwarden.core.review.signers.signers_proposal import propose_approval_signers
-from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
+from lockwarden.core.trust.approvals.model import Approvals, DocumentVerdict
+from lockwarden.core.trust.policy.read import read_policy
 
 FINGERPRINT = "SHA256:lbmsoA0yIEcEiVDRnMWuzm+nV+3ZEEpVIURqFoeSspg"
 UNKNOWN_KEY = DocumentVerdict(state=EvidenceState.NO_KNOWN_KEY, scheme=SignatureScheme.SSHSIG, signer=FINGERPRINT)

@@ -20,19 +20,19 @@ from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file, review
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import Observation
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.policy.model import OtherKey, Policy, Rule
-from lockwarden.core.policy.read import read_policy
-from lockwarden.core.policy.signature_problems import report_other_signatures
+from lockwarden.core.authentication.evidence.observations import Observation
+from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.authentication.keys.schemes import EvidenceState, SignatureScheme, Signer
 from lockwarden.core.review.editing.write_warnings import Consequence, collect_write_warnings, describe_signed_additions
 from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.review.signers.signers_proposal import propose_other_signers
+from lockwarden.core.trust.policy.model import OtherKey, Policy, Rule
+from lockwarden.core.trust.policy.read import read_policy
+from lockwarden.core.trust.policy.signature_problems import report_other_signatures
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme, Signer
 
 RULE = OtherKey(
     rule=Rule("policy.hcl", 3),

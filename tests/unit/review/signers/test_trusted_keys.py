@@ -3,10 +3,10 @@
 from fakes.pull_request import GAUGE, KILN, build_change_review, build_change_store
 from msgspec.structs import replace
 
-from lockwarden.core.policy.model import NO_POLICY
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import KeyUse, collect_key_uses
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning, get_key_trust, is_distrusted, is_trusted
+from lockwarden.core.trust.policy.model import NO_POLICY
 
 
 def find_signer(review: Review, address: object) -> KeyUse:

@@ -4,16 +4,16 @@ import pytest
 from fakes.releases import DIRECT, MIRROR, audit, mirror, origin, release, silent
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.hints.planner import plan_entry
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import suggest_next_check, suggest_origin_check
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Action, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.causes import Cause
 from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.problem import Problem
 
 LINUX = "linux_amd64"
 WIDGET = release("registry.opentofu.org/acme/widget", "1.0.0", platforms=(LINUX,))

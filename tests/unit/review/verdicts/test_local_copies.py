@@ -4,8 +4,8 @@ import pytest
 from builders.audits import ADDRESS, FOLDER, LINUX, audit, computed, h1, make_source_result, origin_with, package
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import Basis
-from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.authentication.evidence.observations import Basis
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash
 

@@ -30,22 +30,26 @@ from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.dispositions import Summary, merge_observations
-from lockwarden.core.evidence.observations import Observation
-from lockwarden.core.evidence.seen_signatures import SeenSignature, describe_other_signature, list_signature_evidence
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
-from lockwarden.core.policy.applied_policy import apply_policy
-from lockwarden.core.policy.model import OtherKey, Policy, Rule, TrustedKey
-from lockwarden.core.policy.read import read_policy
+from lockwarden.core.authentication.evidence.dispositions import Summary, merge_observations
+from lockwarden.core.authentication.evidence.observations import Observation
+from lockwarden.core.authentication.evidence.seen_signatures import (
+    SeenSignature,
+    describe_other_signature,
+    list_signature_evidence,
+)
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.authentication.keys.schemes import EvidenceState, LogState, SignatureScheme, Signer
 from lockwarden.core.review.checks.requirements import is_signed_with
 from lockwarden.core.review.model.context import build_evidence
 from lockwarden.core.review.signers.other_signatures import collect_other_signings, collect_run_signings
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash
+from lockwarden.core.trust.policy.applied_policy import apply_policy
+from lockwarden.core.trust.policy.model import OtherKey, Policy, Rule, TrustedKey
+from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme, Signer
 
 NOW = datetime(2027, 1, 1, tzinfo=UTC)
 LATER = datetime(2028, 1, 1, tzinfo=UTC)

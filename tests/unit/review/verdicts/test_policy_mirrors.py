@@ -27,15 +27,15 @@ from builders.reviews import entry_text, lock_file, review
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import ListShape, Observation, ReportedByTrustedMirror
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceRef, SourceResult
-from lockwarden.core.policy.applied_policy import apply_policy
-from lockwarden.core.policy.model import NO_POLICY, Policy
+from lockwarden.core.authentication.evidence.observations import ListShape, Observation, ReportedByTrustedMirror
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceRef, SourceResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.context import build_evidence as under
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
+from lockwarden.core.trust.policy.applied_policy import apply_policy
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

@@ -4,9 +4,9 @@ from builders.audits import FINGERPRINT, FOLDER, LINUX, computed, listed, report
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import Basis, ListShape, Observation
+from lockwarden.core.authentication.evidence.observations import Basis, ListShape, Observation
+from lockwarden.core.authentication.keys.signing_keys import SignatureState
 from lockwarden.core.review.verdicts.reasons import Reason, Tone, describe_observation, format_fingerprint
-from lockwarden.core.values.signing_keys import SignatureState
 
 HASH = zh("any")
 

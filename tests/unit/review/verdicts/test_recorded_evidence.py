@@ -34,9 +34,9 @@ from builders.tables import table
 from hypothesis import given
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.recorded import RecordedEvidence, format_age
-from lockwarden.core.evidence.source_answers import Audit, Outcome, RegistryDate, SourceResult
-from lockwarden.core.policy.model import NO_POLICY, OtherKey, Policy, Rule, SavedSources, TrustedKey
+from lockwarden.core.authentication.evidence.recorded import RecordedEvidence, format_age
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, RegistryDate, SourceResult
+from lockwarden.core.authentication.keys.schemes import SignatureScheme
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.model.context import ReviewContext, build_evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
@@ -47,11 +47,11 @@ from lockwarden.core.review.verdicts.recorded_evidence import (
     restrict_untrusted_bundle,
 )
 from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
+from lockwarden.core.trust.policy.model import NO_POLICY, OtherKey, Policy, Rule, SavedSources, TrustedKey
 from lockwarden.core.values import ProblemCode, ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.signature_schemes import SignatureScheme
 
 NOW = datetime(2026, 6, 4, 12, tzinfo=UTC)
 UNSIGNED = RecordedEvidence(

@@ -25,8 +25,8 @@ from builders.audits import (
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.observations import Basis, ListShape, Observation
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.authentication.evidence.observations import Basis, ListShape, Observation
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash

@@ -18,8 +18,8 @@ from builders.audits import (
 )
 from builders.tables import table
 
-from lockwarden.core.evidence.observations import ListShape, Observation
-from lockwarden.core.evidence.source_answers import Audit, SourceResult
+from lockwarden.core.authentication.evidence.observations import ListShape, Observation
+from lockwarden.core.authentication.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
 from lockwarden.core.values.hashes import Hash

@@ -14,21 +14,21 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.settings import attestation_files
 from lockwarden.core.audit.settings.attestation_files import read_attestations
-from lockwarden.core.evidence.observations import ListShape
-from lockwarden.core.evidence.source_answers import SourceResult
-from lockwarden.core.policy.applied_policy import apply_policy
-from lockwarden.core.policy.model import Policy, Rule, TrustedIdentity
-from lockwarden.core.signing.cosign import attestations
-from lockwarden.core.signing.cosign.attestations import (
+from lockwarden.core.authentication.cosign import attestations
+from lockwarden.core.authentication.cosign.attestations import (
     AttestationBundle,
     attach_attestations,
     parse_attestation_bundles,
 )
-from lockwarden.core.signing.cosign.strict_json import EvidenceError
+from lockwarden.core.authentication.cosign.strict_json import EvidenceError
+from lockwarden.core.authentication.evidence.observations import ListShape
+from lockwarden.core.authentication.evidence.source_answers import SourceResult
+from lockwarden.core.authentication.keys.schemes import EvidenceState, SignedKind
+from lockwarden.core.trust.policy.applied_policy import apply_policy
+from lockwarden.core.trust.policy.model import Policy, Rule, TrustedIdentity
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.signature_schemes import EvidenceState, SignedKind
 
 WORLD = SigstoreWorld()
 NOW = datetime(2030, 1, 1, tzinfo=UTC)

@@ -26,13 +26,13 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.hazmat.primitives.serialization import Encoding
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.policy.applied_policy import apply_policy
-from lockwarden.core.policy.model import Policy, Rule, TrustedIdentity
-from lockwarden.core.signing.cosign import keyless as adapter
-from lockwarden.core.signing.cosign.parsing import parse_sigstore_bundle
+from lockwarden.core.authentication.cosign import keyless as adapter
+from lockwarden.core.authentication.cosign.parsing import parse_sigstore_bundle
+from lockwarden.core.authentication.evidence.seen_signatures import SeenSignature
+from lockwarden.core.authentication.keys.schemes import EvidenceState, LogState, SignatureScheme
+from lockwarden.core.trust.policy.applied_policy import apply_policy
+from lockwarden.core.trust.policy.model import Policy, Rule, TrustedIdentity
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme
 from lockwarden.core.values.versions import Version
 
 NOW = datetime(2030, 1, 1, tzinfo=UTC)

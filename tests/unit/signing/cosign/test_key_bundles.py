@@ -28,14 +28,14 @@ from builders.cosign import (
 )
 from builders.tables import table
 
-from lockwarden.core.signing.cosign.parsing import is_bundle
-from lockwarden.core.signing.cosign.strict_json import (
+from lockwarden.core.authentication.cosign.parsing import is_bundle
+from lockwarden.core.authentication.cosign.strict_json import (
     EvidenceError,
     decode_any_base64,
     decode_standard_base64,
     read_object,
 )
-from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme
+from lockwarden.core.authentication.keys.schemes import EvidenceState, LogState, SignatureScheme
 
 UNRELATED = EvidenceState.SOMETHING_ELSE
 MALFORMED = EvidenceState.MALFORMED

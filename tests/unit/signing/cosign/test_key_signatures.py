@@ -27,11 +27,11 @@ from builders.tables import table
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
 
-from lockwarden.core.evidence.seen_signatures import SeenSignature
-from lockwarden.core.signing.cosign.keys import VerificationResult, load_key, verify_cosign_signature
-from lockwarden.core.signing.cosign.parsing import encode_dsse_pae, parse_signature_layer
+from lockwarden.core.authentication.cosign.keys import VerificationResult, load_key, verify_cosign_signature
+from lockwarden.core.authentication.cosign.parsing import encode_dsse_pae, parse_signature_layer
+from lockwarden.core.authentication.evidence.seen_signatures import SeenSignature
+from lockwarden.core.authentication.keys.schemes import EvidenceState, LogState, SignatureScheme
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.signature_schemes import EvidenceState, LogState, SignatureScheme
 
 GOOD = EvidenceState.GOOD
 UNRELATED = EvidenceState.SOMETHING_ELSE

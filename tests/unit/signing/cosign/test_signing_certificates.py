@@ -10,8 +10,8 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from lockwarden.core.signing.cosign.certificates import read_certificate_identity
-from lockwarden.core.signing.cosign.strict_json import EvidenceError
+from lockwarden.core.authentication.cosign.certificates import read_certificate_identity
+from lockwarden.core.authentication.cosign.strict_json import EvidenceError
 
 
 @pytest.mark.parametrize(

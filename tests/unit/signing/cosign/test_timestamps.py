@@ -22,9 +22,9 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from lockwarden.core.signing.cosign import keyless
-from lockwarden.core.signing.cosign.bundle_parts import BundleParts
-from lockwarden.core.values.signature_schemes import EvidenceState
+from lockwarden.core.authentication.cosign import keyless
+from lockwarden.core.authentication.cosign.bundle_parts import BundleParts
+from lockwarden.core.authentication.keys.schemes import EvidenceState
 
 _CONFIGURATION = """[ tsa ]
 default_tsa = tsa1

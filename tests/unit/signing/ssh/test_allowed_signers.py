@@ -7,14 +7,14 @@ from builders.document_signing import NAMESPACE, ed25519, rsa, stable_id, string
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.signing.ssh.allowed_signers import (
+from lockwarden.core.authentication.ssh.allowed_signers import (
     MAX_BYTES,
     AllowedSigners,
     matches_patterns,
     read_allowed_signers,
 )
-from lockwarden.core.signing.ssh.errors import MalformedError
-from lockwarden.core.signing.ssh.ssh_keys import parse_ssh_key
+from lockwarden.core.authentication.ssh.errors import MalformedError
+from lockwarden.core.authentication.ssh.ssh_keys import parse_ssh_key
 
 ED, OTHER = ed25519(), ed25519(bytes(32))
 NAMESPACES = f'namespaces="{NAMESPACE}"'

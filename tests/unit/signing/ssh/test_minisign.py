@@ -6,9 +6,9 @@ import pytest
 from builders.document_signing import Minisigner
 from builders.tables import table
 
-from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError
-from lockwarden.core.signing.ssh.minisign import read_minisign_key, read_minisign_signature
-from lockwarden.core.signing.ssh.verification import is_good_minisign
+from lockwarden.core.authentication.ssh.errors import MalformedError, UnsupportedError
+from lockwarden.core.authentication.ssh.minisign import read_minisign_key, read_minisign_signature
+from lockwarden.core.authentication.ssh.verification import is_good_minisign
 
 DOCUMENT = b"hello\n"
 SIGNER = Minisigner()

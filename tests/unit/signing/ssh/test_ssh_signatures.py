@@ -21,10 +21,10 @@ from builders.document_signing import (
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError
-from lockwarden.core.signing.ssh.ssh_keys import parse_ssh_key, parse_ssh_key_fields
-from lockwarden.core.signing.ssh.ssh_signature import read_ssh_blob, read_ssh_signature
-from lockwarden.core.signing.ssh.verification import has_user_presence, is_good_ssh
+from lockwarden.core.authentication.ssh.errors import MalformedError, UnsupportedError
+from lockwarden.core.authentication.ssh.ssh_keys import parse_ssh_key, parse_ssh_key_fields
+from lockwarden.core.authentication.ssh.ssh_signature import read_ssh_blob, read_ssh_signature
+from lockwarden.core.authentication.ssh.verification import has_user_presence, is_good_ssh
 
 DOCUMENT = b"hello\n"
 KINDS = pytest.mark.parametrize("signer", all_signers(), ids=lambda signer: signer.name)

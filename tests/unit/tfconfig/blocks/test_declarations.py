@@ -7,8 +7,8 @@ import pytest
 from builders.configurations.blocks import CLOUD, INCLUDE, OTHER, call, cloud, declare, generate, local, unit, variable
 from builders.configurations.on_disk import COMPUTED, MAIN, UNIT, UNREADABLE, read, summarize
 
-from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
-from lockwarden.core.tfconfig.unknowns.unknown_constraints import UnknownCause
+from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules
+from lockwarden.core.terraform.configuration.unknowns.unknown_constraints import UnknownCause
 
 DEFINITIONS = "live/app/definitions.tf"
 

@@ -8,10 +8,10 @@ from builders.configurations.blocks import calls, uses
 from builders.configurations.on_disk import types, write_files
 from builders.configurations.remote_modules import SOURCE, read, unit
 
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
-from lockwarden.core.tfconfig.inputs.unknown_paths import PathPattern
-from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
+from lockwarden.core.terraform.configuration.inputs.unknown_paths import PathPattern
+from lockwarden.core.terraform.configuration.parsing.files import ConfigurationLimits
 from lockwarden.core.values.clients import Client
+from lockwarden.core.workspace.files.configuration_files import read_requirements_from_disk
 
 MODULES = {"modules/a", "modules/b", "library/a"}
 FILES = {"pins/dev.yaml", "pins/dev.json", "other/dev.yaml", "root/dev.yaml"}

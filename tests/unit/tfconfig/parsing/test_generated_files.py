@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 from builders.configurations.on_disk import MAIN, read
 
-from lockwarden.core.tfconfig.parsing import lexer
-from lockwarden.core.tfconfig.parsing.json_parser import parse_json_body
-from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
-from lockwarden.core.tfconfig.parsing.syntax import COMPUTED, SourceFile, Table, Text, UnreadableProblem
-from lockwarden.core.tfconfig.requirements import build_module
+from lockwarden.core.terraform.configuration.parsing import lexer
+from lockwarden.core.terraform.configuration.parsing.json_parser import parse_json_body
+from lockwarden.core.terraform.configuration.parsing.native_parser import parse_native_body
+from lockwarden.core.terraform.configuration.parsing.syntax import COMPUTED, SourceFile, Table, Text, UnreadableProblem
+from lockwarden.core.terraform.configuration.requirements import build_module
 from lockwarden.core.values import Client
 
 

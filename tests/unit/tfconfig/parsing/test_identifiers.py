@@ -5,10 +5,14 @@ from pathlib import Path
 import pytest
 from builders.configurations.on_disk import MAIN, read, types
 
-from lockwarden.core.tfconfig.blocks.resource_addresses import parse_resource_address
-from lockwarden.core.tfconfig.evaluation.expressions import evaluate_expression, list_references, to_string
-from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
-from lockwarden.core.tfconfig.parsing.syntax import UnreadableProblem
+from lockwarden.core.terraform.configuration.blocks.resource_addresses import parse_resource_address
+from lockwarden.core.terraform.configuration.evaluation.expressions import (
+    evaluate_expression,
+    list_references,
+    to_string,
+)
+from lockwarden.core.terraform.configuration.parsing.native_parser import parse_native_body
+from lockwarden.core.terraform.configuration.parsing.syntax import UnreadableProblem
 from lockwarden.core.workspace.layout.call_scan import CallScanner
 
 HINDI = "\u0928\u093e\u092e"

@@ -3,9 +3,9 @@
 import pytest
 from builders.tables import table
 
-from lockwarden.core.tfconfig.parsing import lexer
-from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
-from lockwarden.core.tfconfig.parsing.syntax import (
+from lockwarden.core.terraform.configuration.parsing import lexer
+from lockwarden.core.terraform.configuration.parsing.native_parser import parse_native_body
+from lockwarden.core.terraform.configuration.parsing.syntax import (
     COMPUTED,
     Attribute,
     Block,

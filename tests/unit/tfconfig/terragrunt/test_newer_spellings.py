@@ -18,8 +18,8 @@ from builders.configurations.stacks import (
     read_constraints,
 )
 
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.values import Client
+from lockwarden.core.workspace.files.configuration_files import read_requirements_from_disk
 
 DEFAULT = declare_value('default = "1.0.0"')
 CATALOG_UNIT = "catalog/unit/terragrunt.hcl"

@@ -8,8 +8,8 @@ from builders.configurations.on_disk import write_files
 from builders.configurations.stacks import GENERATE, PROVIDERS, place, read_constraints
 from builders.tables import table
 
-from lockwarden.core.tfconfig.evaluation.data_files import decode_json, decode_yaml
-from lockwarden.core.tfconfig.evaluation.expressions import MAX_LENGTH, list_term_values, to_string
+from lockwarden.core.terraform.configuration.evaluation.data_files import decode_json, decode_yaml
+from lockwarden.core.terraform.configuration.evaluation.expressions import MAX_LENGTH, list_term_values, to_string
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 INCLUDE = 'include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n'

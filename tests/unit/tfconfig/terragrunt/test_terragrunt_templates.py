@@ -6,7 +6,7 @@ import pytest
 from builders.configurations.blocks import CLOUD, declare, generate, required
 from builders.configurations.on_disk import MAIN, UNIT, read
 
-from lockwarden.core.tfconfig.editing import VersionLiteral, find_version_spans
+from lockwarden.core.terraform.configuration.editing import VersionLiteral, find_version_spans
 from lockwarden.core.workspace.layout.template_readers import list_possible_templates
 
 PIN = declare("1.0.0")

@@ -18,9 +18,9 @@ from builders.configurations.stacks import (
     read_constraints,
 )
 
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
-from lockwarden.core.tfconfig.terragrunt_model.placements import BlockName, Placement
+from lockwarden.core.terraform.configuration.terragrunt_model.placements import BlockName, Placement
 from lockwarden.core.values import Client
+from lockwarden.core.workspace.files.configuration_files import read_requirements_from_disk
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 CATALOG = {

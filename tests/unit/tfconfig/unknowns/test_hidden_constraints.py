@@ -6,8 +6,8 @@ import pytest
 from builders.configurations.blocks import CLOUD, OTHER, call, cloud, declare, generate, local, required, unit, variable
 from builders.configurations.on_disk import COMPUTED, MAIN, UNIT, UNREADABLE, read
 
-from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
-from lockwarden.core.tfconfig.unknowns.unknown_constraints import UnknownCause
+from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules
+from lockwarden.core.terraform.configuration.unknowns.unknown_constraints import UnknownCause
 
 
 def find_cause(top: Path, files: dict[str, str]) -> UnknownCause | None:

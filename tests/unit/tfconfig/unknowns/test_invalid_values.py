@@ -6,10 +6,10 @@ import pytest
 from builders.configurations.blocks import cloud, local, variable
 from builders.configurations.on_disk import MAIN, read
 
-from lockwarden.core.tfconfig.evaluation.expressions import UNKNOWN_TEXT
-from lockwarden.core.tfconfig.parsing.files import parse_configuration
-from lockwarden.core.tfconfig.requirements import SourceFile, build_module
-from lockwarden.core.tfconfig.unknowns.invalid_values import check_constraint, check_source
+from lockwarden.core.terraform.configuration.evaluation.expressions import UNKNOWN_TEXT
+from lockwarden.core.terraform.configuration.parsing.files import parse_configuration
+from lockwarden.core.terraform.configuration.requirements import SourceFile, build_module
+from lockwarden.core.terraform.configuration.unknowns.invalid_values import check_constraint, check_source
 from lockwarden.core.values import Client
 
 

@@ -7,7 +7,7 @@ from typing import Any, cast
 import pytest
 from fakes.repositories import SETTINGS
 
-from lockwarden.core.evidence.events import AuditFinished
+from lockwarden.core.authentication.evidence.events import AuditFinished
 from lockwarden.tui.controllers.audit import AuditController
 
 

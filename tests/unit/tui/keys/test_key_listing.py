@@ -19,7 +19,7 @@ from fakes.repositories import (
 )
 from fakes.sessions import SETTINGS
 
-from lockwarden.core.evidence.events import ProviderPartlyAudited
+from lockwarden.core.authentication.evidence.events import ProviderPartlyAudited
 from lockwarden.tui.keys.listing import KeyListingBuilder
 from lockwarden.tui.keys.missing_signer import MissingSigner
 from lockwarden.tui.render.styles import WAITING

@@ -11,8 +11,8 @@ from fakes.pull_request import KILN, KILN_UP, NAMESAKE, build_change_review, key
 from fakes.releases import FINGERPRINT, key, zh
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.policy.model import NO_POLICY, Policy
+from lockwarden.core.authentication.evidence.source_answers import Outcome
+from lockwarden.core.authentication.keys.signing_keys import KeySeen, KeyState, SignatureState
 from lockwarden.core.review.signers.key_use import (
     KeyUse,
     SignedByKey,
@@ -21,7 +21,7 @@ from lockwarden.core.review.signers.key_use import (
     explain_missing_key,
 )
 from lockwarden.core.review.signers.trusted_keys import is_distrusted
-from lockwarden.core.values.signing_keys import KeySeen, KeyState, SignatureState
+from lockwarden.core.trust.policy.model import NO_POLICY, Policy
 from lockwarden.tui.keys.render import (
     KeylessRelease,
     PolicyScope,

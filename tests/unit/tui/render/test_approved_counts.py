@@ -6,8 +6,8 @@ from fakes.mirrored_roots import BOTH, beside_origin, render_approval, serve
 from fakes.repositories import AMD, ARM, WIDGET, Root, audit_roots, entry
 from msgspec.structs import replace
 
-from lockwarden.core.organisation.reports.messages import format_repository_counts
-from lockwarden.core.organisation.reports.rows import OrganisationTables
+from lockwarden.core.extras.organisation.reports.messages import format_repository_counts
+from lockwarden.core.extras.organisation.reports.rows import OrganisationTables
 from lockwarden.core.reports.model.summary import summarize_run
 from lockwarden.core.reports.text.conclusion import build_conclusion
 from lockwarden.tui.render.result_line import list_results

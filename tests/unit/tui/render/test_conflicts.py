@@ -8,8 +8,8 @@ from builders.review_contexts import build_context
 from builders.reviews import HEADER, entry_text
 from fakes.other_roots import without_other_roots
 
-from lockwarden.core.conflicts.merge import MergeChoices
-from lockwarden.core.conflicts.resolution import ResolvedFile, resolve_conflict
+from lockwarden.core.extras.conflicts.merge import MergeChoices
+from lockwarden.core.extras.conflicts.resolution import ResolvedFile, resolve_conflict
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash
 from lockwarden.core.values.clients import ClientSettings

@@ -19,7 +19,7 @@ from fakes.repositories import (
 )
 from msgspec.structs import replace
 
-from lockwarden.core.fix.versions.version_choices import Obstacle, VersionChoice
+from lockwarden.core.commands.repair_plans.versions.version_choices import Obstacle, VersionChoice
 from lockwarden.core.review.model.hash_commits import HashCommit
 from lockwarden.core.values import Version
 from lockwarden.tui.render.facts import Fact, list_facts, render_facts

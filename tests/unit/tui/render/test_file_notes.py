@@ -9,12 +9,12 @@ from fakes.sessions import load_session
 from msgspec.structs import replace
 
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.model.decisions import Decision
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.tui.render import styles

@@ -18,12 +18,13 @@ from msgspec.structs import replace
 from textual.content import Content
 
 from lockwarden.cli.main import lockwarden
-from lockwarden.core.bundles.model import ErrorRecord
-from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.audit.bundles.model import ErrorRecord
+from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.values.errors import InputError, NoAnswerError, Stage
 from lockwarden.core.values.hints import Action, Hint, join_hints
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.tui.render.hint_templates import TEMPLATES
@@ -53,64 +54,62 @@ MAY_CONTAIN_HINT: Final = re.compile(r"--|lockwarden(?!\.)|\bHint\(|quote_comman
 """A quick check that avoids parsing files without hints."""
 CLI_ONLY_PATHS: Final = (
     "core/audit/settings/options.py",  # command line errors
-    "core/registry_metadata/",  # `registry` only
-    "core/http/rate_limits.py",
-    "core/bundles/",  # errors occur before the TUI starts
-    "core/audit/bundle_files.py",
+    "core/sources/http/rate_limits.py",  # `registry` only
+    "core/audit/bundles/",  # errors occur before the TUI starts
     "core/audit/bundle_replay.py",
     "core/audit/settings/attestation_files.py",
-    "core/organisation/",  # `organisation` only
-    "core/backfill/",  # `registry` only
+    "core/extras/organisation/",  # `organisation` only
+    "core/extras/backfill/",  # `registry` only
     "core/workspace/files/policy_files.py",
     "core/audit/settings/user_settings.py",  # errors occur before the TUI starts
     "core/reports/",
     "core/values/hints.py",  # renders the commands of a `Hint`
     "core/values/remedies.py",
-    "core/git/",  # Git options
-    "core/signatures/gpg.py",  # GnuPG options
-    "core/signatures/ssh_signing.py",  # `approve-sign` only
+    "core/workspace/git/",  # Git options
+    "core/authentication/gpg/gpg.py",  # GnuPG options
+    "core/workspace/files/ssh_signing.py",  # `approve-sign` only
     "core/workspace/files/approvals_signing.py",  # `approve-sign` only
-    "core/module_audit/fetch/git_packages.py",  # Git options
-    "core/module_audit/fetch/git_scratch.py",
-    "core/fix/versions/listed_releases.py",  # `list` only
+    "core/audit/modules/fetch/git_packages.py",  # Git options
+    "core/audit/modules/fetch/git_scratch.py",
+    "core/commands/repair_plans/versions/listed_releases.py",  # `list` only
     "core/review/listing/",
-    "core/modules/rules/review.py",  # `check --modules` only
-    "core/commands/check_defaults.py",  # command line errors
-    "core/commands/check_steps/base_results.py",  # `check` only
+    "core/review/modules/rules/review.py",  # `check --modules` only
+    "core/commands/check/defaults.py",  # command line errors
+    "core/commands/check/base_results.py",  # `check` only
     "core/commands/branch_review/",  # the next step is another run, with `--branch` or in a checkout
-    "core/commands/bundle",  # `bundle` only
-    "core/commands/init",  # `init` only
+    "core/commands/bundle/",  # `bundle` only
+    "core/commands/init/",  # `init` only
     "core/review/signers/policy_evidence.py",
     "core/commands/pin.py",  # the errors of `pin`
     "core/commands/mirrors/approve_archives.py",  # `approve` only
     "core/review/signers/policy_proposal.py",  # `init` only
-    "core/audit/committed_bundles.py",  # printed after the TUI quits
+    "core/commands/bundle/committed.py",  # printed after the TUI quits
     "core/workspace/cached_lock_files.py",
 )
 CLI_ONLY_TERMS: Final = {
-    "core/policy/inherited_bans.py": "--policy",  # no key selects a policy
+    "core/trust/policy/inherited_bans.py": "--policy",  # no key selects a policy
     "core/workspace/discovery/search_boundary.py": "--no-base",  # names the command, `check`
     "core/review/checks/accepted_signers.py": "lockwarden bundle, --base",  # runs on another machine
     "core/review/checks/official_signers.py": "lockwarden pin",  # the TUI has its own step for this code
     "core/review/own_builds/publisher_or_stranger.py": "lockwarden pin",  # the Key tab lacks an unlocked release
     "core/review/own_builds/missing_builds.py": "lockwarden lock",  # no key locks the publisher's package instead
-    "core/fix/new_roots.py": "lockwarden lock, --platform",  # a note for later, in one root
-    "core/module_audit/fetch/git_logins.py": "--fetch-known-modules",  # only `check` has this option
+    "core/commands/repair_plans/new_roots.py": "lockwarden lock, --platform",  # a note for later, in one root
+    "core/audit/modules/fetch/git_logins.py": "--fetch-known-modules",  # only `check` has this option
     "core/review/checks/configuration_rules.py": "lockwarden fix, --prune",  # no key in the TUI prunes
     "core/workspace/baseline/context.py": "--affected-only",  # describes the check in CI
-    "core/modules/rules/findings.py": "lockwarden modules, --lock",  # runs in another clone, or after a merge
+    "core/review/modules/rules/findings.py": "lockwarden modules, --lock",  # runs in another clone, or after a merge
     "core/review/mirrors/selection.py": "--source",  # `fill-mirror` only
     "core/review/verdicts/recorded_evidence.py": "lockwarden bundle",  # runs on another machine
     "core/audit/settings/base_warnings.py": "--base",  # only a run with this option gets the warning
     "core/review/hints/missing_own_releases.py": "--base",  # only a run with a base gets the hint
     "core/values/approval_remedies.py": "lockwarden fix, --upgrade",  # no key locks several versions in one write
-    "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
-    "core/conflicts/resolution.py": "--take",
-    "core/fix/versions/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
+    "core/extras/conflicts/merge.py": "--take",  # argument errors of `resolve`
+    "core/extras/conflicts/resolution.py": "--take",
+    "core/commands/repair_plans/versions/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
     "core/review/gate/releases.py": "--source",  # the next step, `fill-mirror`, has no key either
-    "core/fix/model.py": "--level, --edit-constraints",  # interpolated into a `Hint`
-    "core/fix/results/summary.py": "--exclude",  # only `upgrade` has this option
-    "core/fix/versions/upgrades.py": "--exclude",
+    "core/commands/repair_plans/model.py": "--level, --edit-constraints",  # interpolated into a `Hint`
+    "core/commands/repair_plans/results/summary.py": "--exclude",  # only `upgrade` has this option
+    "core/commands/repair_plans/versions/upgrades.py": "--exclude",
     "core/review/gate/replacement_messages.py": "--accept-unmatched-mirror",  # the hint names the TUI too
     "core/audit/scheduling/unfinished_audits.py": "--timeout",  # interpolated into a `Hint`
     "core/review/runs/skipped_entries.py": "lockwarden check",  # only the hooks print this warning

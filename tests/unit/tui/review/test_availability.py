@@ -17,7 +17,7 @@ from fakes.sessions import (
 )
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.events import ProviderAudited
+from lockwarden.core.authentication.evidence.events import ProviderAudited
 from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.hashes import Hash

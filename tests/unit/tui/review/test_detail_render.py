@@ -11,17 +11,18 @@ from fakes.sessions import SETTINGS, audited, require_review, unaudited_session
 from msgspec.structs import replace
 from textual.content import Content
 
-from lockwarden.core.evidence.observations import ReportedByTrustedMirror, SignedBy
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
+from lockwarden.core.authentication.evidence.observations import ReportedByTrustedMirror, SignedBy
+from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.authentication.keys.signing_keys import KeyState, SignatureState
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.model.decisions import Decision
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.core.values.signing_keys import KeyState, SignatureState
 from lockwarden.tui.render import styles
 from lockwarden.tui.render.prose import render_field, wrap_hanging
 from lockwarden.tui.render.reasons import FileNote, render_main_reason, render_source_results

@@ -21,10 +21,10 @@ from fakes.repositories import (
     pin,
 )
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.review.listing.bumps import SignerChange
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.problem import Problem
 
 FAILED, INCOMPLETE, WARNING, PASSED = Attention.FAILED, Attention.INCOMPLETE, Attention.WARNING, Attention.PASSED
 NOT_ALLOWED = Problem(

@@ -32,9 +32,8 @@ from fakes.releases import DIRECT
 from fakes.sessions import Loaded, create_files, load_files
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
-from lockwarden.core.evidence.events import (
+from lockwarden.core.authentication.evidence.events import (
     AuditFinished,
     AuditPlanned,
     EarlierAudited,
@@ -51,6 +50,7 @@ from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.approvals.read import read_approvals
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import LockFileError, LockFileInvalidError, Stage, ToolError
 from lockwarden.tui.state import files

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from fakes.lock_files import EDGE, RELAY, every_verdict
 
-from lockwarden.core.evidence.events import (
+from lockwarden.core.authentication.evidence.events import (
     AuditEvent,
     AuditFinished,
     AuditPlanned,

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.authentication.evidence.source_answers import SourceKind
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.platforms import Platform

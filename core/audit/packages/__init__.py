@@ -1,0 +1,1 @@
+"""Read what is inside a verified package: its files and its build information."""

@@ -1,0 +1,1 @@
+"""Public keys and their fingerprints, as values. Nothing here verifies a signature."""

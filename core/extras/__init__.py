@@ -1,0 +1,1 @@
+"""Side products. Nothing else in `core` imports them."""

@@ -1,1 +1,0 @@
-"""Signature schemes other than OpenPGP."""

@@ -1,0 +1,1 @@
+"""Decode, quote and format text."""

@@ -1,0 +1,1 @@
+"""Parse URLs, and keep their secrets out of every output."""
