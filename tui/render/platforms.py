@@ -6,6 +6,7 @@ from typing import Final
 
 from textual.content import Content
 
+from lockwarden.core.authentication.evidence.source_answers import DIRECT
 from lockwarden.core.reports.model.platform_concerns import list_platforms
 from lockwarden.core.review.coverage.chain import ChainVerdict
 from lockwarden.core.review.coverage.matrix import CoverageMatrix
@@ -17,7 +18,6 @@ from lockwarden.core.values import Platform
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import QUIET, format_sentence, render_hint, wrap_hanging
-from lockwarden.tui.render.source_labels import format_source_label
 from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
 from lockwarden.tui.render.text import measure_width, render_plain
 
@@ -99,7 +99,7 @@ def _explain(matrix: CoverageMatrix, platform: Platform) -> Iterator[tuple[str, 
     cells: list[tuple[str, _Cell]] = [
         ("configured installation methods", verdict) for verdict in matrix.chain if verdict.platform == platform
     ]
-    cells += ((format_source_label(cell.source), cell) for cell in _list_cells(matrix, platform))
+    cells += ((_format_source_label(cell.source), cell) for cell in _list_cells(matrix, platform))
     works_elsewhere = _get_result(matrix, platform) is Installability.WORKS
     for source, cell in cells:
         if cell.installability is Installability.WORKS:
@@ -122,3 +122,8 @@ def _list_schemes(provider: ProviderReview, entry: LockedProvider, platform: Pla
     if has_unmatched:
         return "unknown"
     return _NO_HASH
+
+
+def _format_source_label(source_id: str) -> str:
+    """Return the source's ID, or "origin" for the configuration keyword `direct`."""
+    return "origin" if source_id == DIRECT else source_id

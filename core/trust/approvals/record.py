@@ -1,10 +1,11 @@
 """Add records to the approvals file, preserving the existing lines.
 
+A record goes beside its provider's others, so that Git can merge the approvals of different providers.
 The result is parsed again to verify that the new records are the only change.
 """
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from datetime import UTC
 from typing import Final
@@ -13,9 +14,10 @@ from msgspec.structs import replace
 
 from lockwarden.core.terraform.hcl.writing import NamedValue, append_hcl_block, format_hcl_block
 from lockwarden.core.trust.approvals.model import APPROVALS_FILE, Approval, Approvals, normalize_approval
-from lockwarden.core.trust.approvals.placement import insert_blocks
 from lockwarden.core.trust.approvals.read import APPROVAL, read_approvals
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, OwnFileEditError
+from lockwarden.core.values.text.encoding import split_byte_order_mark
 
 HEADER: Final = """\
 # Manually approved hashes. Each approval applies to one version of one provider.
@@ -37,7 +39,7 @@ def append_approvals(approvals: Approvals, records: Sequence[Approval]) -> bytes
     # A file with an unusual layout, such as several blocks on one line, gets the records at its end.
     if approvals.records:
         with suppress(OwnFileEditError):
-            data = insert_blocks(approvals, [(record.address, _format_record(record)) for record in records])
+            data = _insert_blocks(approvals, [(record.address, _format_record(record)) for record in records])
             _verify_edit(approvals, data, records)
             return data
 
@@ -83,3 +85,39 @@ def _verify_edit(approvals: Approvals, data: bytes, records: Sequence[Approval])
             f"cannot add the approval to {path} safely: the edit would alter the new approval or the file's "
             "existing contents"
         )
+
+
+def _insert_blocks(approvals: Approvals, blocks: Iterable[tuple[ProviderAddress, str]]) -> bytes:
+    """Return the file's content with the blocks. The caller must verify it, because this looks only at lines."""
+    mark, content = split_byte_order_mark(approvals.data)
+    lines = content.splitlines(keepends=True)
+    by_position: dict[int, list[str]] = {}
+    for address, block in blocks:
+        position = len(lines)
+        if (following := _find_following_record(address, approvals.records)) is not None:
+            position = _find_start(following, lines)
+        by_position.setdefault(position, []).append(block)
+
+    data, copied = b"", 0
+    for position, inserted in sorted(by_position.items()):
+        text = "\n".join(inserted)
+        if position < len(lines):
+            text += "\n"
+        data = append_hcl_block(data + b"".join(lines[copied:position]), text, like=approvals.data)
+        copied = position
+    return mark + data + b"".join(lines[copied:])
+
+
+def _find_following_record(address: ProviderAddress, records: Sequence[Approval]) -> Approval | None:
+    """A record goes after its provider's last one. A provider's first record goes in alphabetical order."""
+    if own := [index for index, record in enumerate(records) if record.address == address]:
+        return next(iter(records[own[-1] + 1 :]), None)
+    return next((record for record in records if str(record.address) > str(address)), None)
+
+
+def _find_start(record: Approval, lines: Sequence[bytes]) -> int:
+    """Return the index of a record's first line. The comments directly above a record belong to it."""
+    start = record.line - 1
+    while start > 0 and lines[start - 1].lstrip().startswith((b"#", b"//")):
+        start -= 1
+    return start
