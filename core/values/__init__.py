@@ -1,4 +1,9 @@
-"""Shared value types such as addresses, versions, hashes, keys and errors. This package performs no I/O."""
+"""The types that all packages share, such as addresses, versions, hashes and errors. This package does no I/O.
+
+Start reading at `hashes.py` and `addresses.py`. A type belongs here if several packages need it and it needs none of
+them. `problem.py` has what a source or a rule reports, and `problem_codes.py` declares every code. `text` formats and
+escapes text, and `urls` parses URLs and hides their secrets.
+"""
 
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings

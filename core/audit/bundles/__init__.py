@@ -1,1 +1,4 @@
-"""Record an audit's requests and responses in an evidence bundle, and replay them offline."""
+"""The evidence bundle: its format and signature, and the recording and replay of requests. Start reading at `model.py`.
+
+`core/commands/bundle` saves and opens the file.
+"""

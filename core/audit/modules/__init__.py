@@ -1,4 +1,4 @@
-"""Resolve, download, compare and lock modules. The rules are in `core/review/modules`.
+"""Resolve, download, compare and lock remote modules. Start reading at `check.py`. `core/review/modules` has the rules.
 
 `check`, the hook, `modules` and the TUI all call `review_modules` in `check.py`:
 

@@ -1,1 +1,1 @@
-"""Read what is inside a verified package: its files and its build information."""
+"""Read what is inside a provider or module package: its files, and a provider's build information."""

@@ -18,7 +18,7 @@ class BaseOrigin(Enum):
     NAMED = auto()
     """`--base`. The rules of that revision apply."""
     CHOSEN = auto()
-    """`check_defaults.py` has chosen it. Its rules apply if `AutomaticBase.applies_rules` says so."""
+    """`core/commands/check/defaults.py` has chosen it. Its rules apply if `AutomaticBase.applies_rules` says so."""
     HOOK = auto()
     """The start of the commit or the push that pre-commit asks about, or a job's target. Its rules apply."""
 

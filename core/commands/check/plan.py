@@ -1,4 +1,4 @@
-"""The plans of a check's evaluations. `check_defaults.py` has already chosen the base, if the user named none.
+"""The plans of a check's evaluations. `defaults.py` has already chosen the base, if the user named none.
 
 Three values in a plan's options say what it does: `comparison` has the base, `scope` the roots, and `modules` the
 module hosts. No step changes them.

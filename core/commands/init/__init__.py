@@ -1,1 +1,4 @@
-"""The steps of `init`: choose the roots and the policy file, and propose the rules."""
+"""Propose a starter policy with `init`, or extend the existing one. Start reading at `run.py`.
+
+`core/review/signers` has the rules for what to propose.
+"""

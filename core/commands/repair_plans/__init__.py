@@ -1,4 +1,5 @@
-"""Repair lock files so that they match the configuration and contain only authenticated hashes.
+"""Plan the repairs of `fix` and `upgrade`. Start reading at `steps.py`.
 
-Start reading at `steps.py`, which plans a `fix` or an `upgrade`.
+A repaired lock file matches its configuration and contains only authenticated hashes. `core/review/gate` decides
+whether each new entry may be written, and `core/commands/fix` writes it. This package imports no other command.
 """
