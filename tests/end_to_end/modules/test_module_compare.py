@@ -26,7 +26,7 @@ from end_to_end.support.modules.module_packages import HOST, build_zip, call
 from end_to_end.support.repositories.pull_requests import PullRequest
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
-from unit.oci.tars import file, tar
+from unit.sources.oci.tars import file, tar
 
 from lockwarden.demo.world import Response
 

@@ -119,7 +119,7 @@ def test_each_form_of_import_is_found(tmp_path, source):
     assert find_forbidden_imports(tmp_path) == ["tests/sample.py:1"]
 
 
-@pytest.mark.parametrize("directory", ["benchmarks", "fuzz", "scripts", "tests/unit/policy"])
+@pytest.mark.parametrize("directory", ["benchmarks", "fuzz", "scripts", "tests/unit/trust/policy"])
 def test_each_directory_is_searched(tmp_path, directory):
     write_sample(tmp_path / directory / "sample.py", "import os\nimport NAME")
     assert find_forbidden_imports(tmp_path) == [f"{directory}/sample.py:2"]
