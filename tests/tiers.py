@@ -9,6 +9,8 @@ from builders.thorough import THOROUGH
 
 QUICK_TESTS = ("tests/end_to_end/smoke", "tests/snapshots", "tests/unit")
 """The directories of `make test`."""
+_UNIT_TESTS = "tests/unit/"
+"""`make coverage` selects these by a marker, because `-m` applies to every path of a run."""
 _STARTED_FIRST = "tests/simulation/"
 """In alphabetical order, this slow directory would still be running after the other workers have finished."""
 _REQUIRES_TOOLS = bool(os.environ.get("LOCKWARDEN_TEST_REQUIRE_TOOLS"))
@@ -37,6 +39,8 @@ def pytest_collection_modifyitems(config, items):
     for item in items:
         if not item.nodeid.startswith(QUICK_TESTS):
             item.add_marker(pytest.mark.integration)
+        if item.nodeid.startswith(_UNIT_TESTS):
+            item.add_marker(pytest.mark.unit)
     if THOROUGH:
         return
 

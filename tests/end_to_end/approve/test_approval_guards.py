@@ -30,6 +30,8 @@ from lockwarden.demo.packages import DemoPackage
 from lockwarden.demo.world import Response
 from lockwarden.tui.state.files import iter_reviews
 
+pytestmark = pytest.mark.for_coverage
+
 BOTH_PLATFORMS = render_rule("require", f'platforms = ["{LINUX}", "{DARWIN}"]', 'schemes = ["h1"]')
 MISSING = "approved-build-missing"
 TRUST = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")

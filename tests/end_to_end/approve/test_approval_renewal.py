@@ -19,6 +19,8 @@ from end_to_end.support.repositories.fix_project import MIRROR_URL, render_rule
 from end_to_end.support.tui.company_review import open_review, read_records
 from end_to_end.support.tui.hint_following import approve
 
+pytestmark = pytest.mark.for_coverage
+
 EXPIRING, EXPIRED = 355, 370
 """Ages in days."""
 

@@ -5,6 +5,8 @@ from builders.versioned_releases import DARWIN, LINUX
 from end_to_end.support.mirrors.company import IN_HOUSE, MAC_BUILD, OLD, PATCHED, REZIPPED, find_codes, list_problems
 from end_to_end.support.repositories.fix_project import MIRROR_URL, render_rule
 
+pytestmark = pytest.mark.for_coverage
+
 
 def record(company, path, *options):
     company.run_text("bundle", "dev", "-o", str(path), "--sign-key", str(path.with_name("id")), *options)

@@ -23,6 +23,8 @@ from end_to_end.support.repositories.fix_project import drop_zh, render_rule
 from lockwarden.core.trust.approvals.read import read_approvals
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 WITH_ORIGIN = render_rule("sources", "with_origin = true")
 
 

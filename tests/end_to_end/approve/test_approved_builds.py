@@ -14,6 +14,8 @@ from end_to_end.support.repositories.fix_project import (
 )
 from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, POLICY, Team
 
+pytestmark = pytest.mark.for_coverage
+
 
 @pytest.fixture
 def team(two_roots: Team) -> Team:

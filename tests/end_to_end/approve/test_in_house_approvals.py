@@ -23,6 +23,8 @@ from end_to_end.support.tui.live_review import BACKEND, follow_disk
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.tui.mirrors.screen import MirrorScreen
 
+pytestmark = pytest.mark.for_coverage
+
 MADE_UP_HOST = "terraform.corp.example"
 
 

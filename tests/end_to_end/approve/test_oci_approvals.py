@@ -7,6 +7,8 @@ from end_to_end.support.repositories.fix_project import render_rule
 from end_to_end.support.tui.company_review import open_review
 from end_to_end.support.tui.hint_following import approve
 
+pytestmark = pytest.mark.for_coverage
+
 
 @pytest.mark.parametrize("name", [PATCHED, REZIPPED])
 def test_package_that_init_has_locked_is_approved_without_trust(tofu_company, name):

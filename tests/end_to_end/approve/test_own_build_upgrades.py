@@ -36,6 +36,8 @@ from lockwarden.tui.review.fix_preview import FixScreen
 from lockwarden.tui.review.key_change import KeyChangeScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
 
+pytestmark = pytest.mark.for_coverage
+
 BOTH_PLATFORMS = render_rule("require", f'platforms = ["{LINUX}", "{DARWIN}"]')
 SIGNED = render_rule("require", "signed = true")
 

@@ -20,6 +20,8 @@ from end_to_end.support.repositories.fix_project import MIRROR_URL
 
 from lockwarden.demo.world import World
 
+pytestmark = pytest.mark.for_coverage
+
 GUIDE = Path(__file__).parents[3] / "docs/air-gap.md"
 
 

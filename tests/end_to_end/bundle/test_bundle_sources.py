@@ -15,6 +15,8 @@ from fakes.git_commands import git
 from lockwarden.demo.releases import build_registry_sites
 from lockwarden.demo.world import Response, World
 
+pytestmark = pytest.mark.for_coverage
+
 DOCS = Path(__file__).parents[3] / "docs"
 MIRROR = f"--source={MIRROR_URL}"
 PUBLIC, MADE_UP = "registry.terraform.io", "registry.example.test"

@@ -9,6 +9,8 @@ from end_to_end.support.repositories.fix_project import ADDRESS, MIRROR_URL, dro
 
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 MIRROR = f"--source={MIRROR_URL}"
 
 

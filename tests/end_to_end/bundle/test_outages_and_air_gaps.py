@@ -12,6 +12,8 @@ from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, 
 
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 
 def fail_requests(project: Project, fragment: str, status: int = 503) -> None:
     world = project.publish("old", "new", mirrored=["old", "new"])

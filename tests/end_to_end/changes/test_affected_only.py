@@ -11,6 +11,8 @@ from fakes.git_commands import git
 
 from lockwarden import api
 
+pytestmark = pytest.mark.for_coverage
+
 ROOTS = {"plain", "caller", "linked", "computed", "live/unit", "teams/a"}
 UNIT = """
 include "root" {

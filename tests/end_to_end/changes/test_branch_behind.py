@@ -15,6 +15,8 @@ from end_to_end.support.repositories.fix_project import (
 )
 from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, MAIN, POLICY, Team, render_ban
 
+pytestmark = pytest.mark.for_coverage
+
 NEWER = require_widget(">= 1.1.0") + BACKEND
 
 

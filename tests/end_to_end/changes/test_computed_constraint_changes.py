@@ -6,6 +6,8 @@ import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
 
+pytestmark = pytest.mark.for_coverage
+
 CHANGE = ("-r", "--affected-only", "--base", "HEAD")
 
 

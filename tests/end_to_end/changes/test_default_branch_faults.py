@@ -5,6 +5,8 @@ from builders.versioned_releases import LOCK_FILE, PLATFORMS
 from end_to_end.support.repositories.fix_project import PLANTED_H1, PLANTED_ZH, Project, drop_zh
 from end_to_end.support.repositories.hook_histories import History
 
+pytestmark = pytest.mark.for_coverage
+
 ON_MAIN = ("commit the rule", "commit the entry", "git push origin main")
 ON_COLLEAGUES_BRANCH = ("git switch other", "commit the entry", "git push origin other")
 PUSHED_WORK = ("git switch work", "commit the note", "git push origin work")

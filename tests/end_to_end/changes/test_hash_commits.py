@@ -2,9 +2,12 @@
 
 from unittest.mock import patch
 
+import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.support.repositories.fix_project import Project
 from end_to_end.support.repositories.rule_changes import Team
+
+pytestmark = pytest.mark.for_coverage
 
 PLANTED, UNCOMMITTED = "zh:" + "ab" * 32, "zh:" + "cd" * 32
 SUBJECT = "Tidy \x1b[2J ##[error]up"

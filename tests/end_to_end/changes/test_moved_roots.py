@@ -1,7 +1,10 @@
 """A root cannot lose its lock file through the edits that an ordinary move needs."""
 
+import pytest
 from end_to_end.support.repositories.fix_project import render_rule, require_widget
 from end_to_end.support.repositories.rule_changes import POLICY, Team
+
+pytestmark = pytest.mark.for_coverage
 
 
 def list_errors(team: Team) -> set[str]:

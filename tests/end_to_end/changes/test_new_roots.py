@@ -7,6 +7,8 @@ from builders.versioned_releases import LOCK_FILE
 from end_to_end.support.repositories.fix_project import render_rule, require_widget
 from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team, render_ban
 
+pytestmark = pytest.mark.for_coverage
+
 
 def list_alerts(team: Team, expected: int = 0) -> set[str]:
     results = team.review("--format=sarif", expected=expected).report["runs"][0]["results"]

@@ -1,9 +1,12 @@
 """A change affects a lock file through each root that uses it, starts to, or stops."""
 
+import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.support.modules.remote_modules import render_call
 from end_to_end.support.repositories.affected_roots import BACKEND, append, list_checked, render_unit, start
 from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
+
+pytestmark = pytest.mark.for_coverage
 
 
 def test_unit_affects_the_lock_file_that_it_inherits(project: Project) -> None:

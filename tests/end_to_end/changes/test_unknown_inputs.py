@@ -16,6 +16,8 @@ from end_to_end.support.repositories.affected_roots import (
 from end_to_end.support.repositories.fix_project import REMOTE_MODULE, Project, list_codes, require_widget
 from fakes.git_commands import git
 
+pytestmark = pytest.mark.for_coverage
+
 GENERATE = 'generate "a" {\n  path = "versions.tf"\n  if_exists = "overwrite"\n  contents = <<EOT\n%sEOT\n}\n'
 UNCHECKED = ["module-change-unchecked"]
 

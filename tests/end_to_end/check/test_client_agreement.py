@@ -5,6 +5,8 @@ from builders.versioned_releases import LINUX, LOCK_FILE, list_hashes, render_en
 from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
 from end_to_end.support.repositories.rule_changes import MAIN, Team
 
+pytestmark = pytest.mark.for_coverage
+
 EXCLUDED = "version-not-allowed"
 PARTLY_READ = "requirements-incomplete"
 

@@ -9,6 +9,8 @@ from lockwarden.core.audit import progress as pulse
 from lockwarden.core.values.text.amounts import format_size
 from lockwarden.demo.releases import HashesShape
 
+pytestmark = pytest.mark.for_coverage
+
 TRUST = "--trust-registry-hashes"
 TRUST_RULE = render_rule("sources", "trust_registry_hashes = true")
 PRE_COMMIT = {"PRE_COMMIT": "1"}

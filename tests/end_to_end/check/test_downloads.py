@@ -27,6 +27,8 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.demo.releases import HashesShape
 from lockwarden.tui.app import LockwardenApp
 
+pytestmark = pytest.mark.for_coverage
+
 THREE = (LINUX, DARWIN, "darwin_amd64")
 OTHERS = (f"{system}_{arch}" for system in ("freebsd", "linux", "windows") for arch in ("386", "amd64", "arm", "arm64"))
 ALL = tuple(dict.fromkeys((*THREE, *OTHERS)))

@@ -16,6 +16,8 @@ from end_to_end.support.repositories.fix_project import (
     require_widget,
 )
 
+pytestmark = pytest.mark.for_coverage
+
 INTEL_MAC = "darwin_amd64"
 RARE = [f"{system}_{processor}" for system in ("freebsd", "openbsd") for processor in ("386", "amd64", "arm", "arm64")]
 

@@ -34,6 +34,8 @@ from fakes.driver import Driver
 
 from lockwarden.demo.keys import KeyMaker
 
+pytestmark = pytest.mark.for_coverage
+
 LEGACY = "registry.terraform.io/acme/legacy"
 MANY_PLATFORMS = (*PLATFORMS, "linux_arm", "freebsd_arm", "openbsd_386")
 TEMPLATE = "templates/aws"

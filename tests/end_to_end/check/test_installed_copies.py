@@ -25,7 +25,10 @@ from lockwarden.core.values.platforms import current_platform
 
 MODIFIED = "installed-provider-modified"
 HERE = str(current_platform())
-pytestmark = pytest.mark.skipif(HERE not in PLATFORMS[:2], reason="no package is locked for this machine")
+pytestmark = [
+    pytest.mark.for_coverage,
+    pytest.mark.skipif(HERE not in PLATFORMS[:2], reason="no package is locked for this machine"),
+]
 
 
 def install(project: Project, providers: str = ".terraform/providers", name: str = "old") -> Path:

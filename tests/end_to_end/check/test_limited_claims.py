@@ -18,6 +18,8 @@ from servers.https import make_world_handler
 from lockwarden.demo.releases import build_registry_sites
 from lockwarden.demo.world import Response, World
 
+pytestmark = pytest.mark.for_coverage
+
 PROXY = "proxy.example.test"
 REGISTRY = "registry.terraform.io"
 TOKEN = "dXNlcjpzZWNyZXQtMTIzNDU2"

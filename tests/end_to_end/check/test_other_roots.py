@@ -26,6 +26,8 @@ from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import GitError
 from lockwarden.tui.app import LockwardenApp
 
+pytestmark = pytest.mark.for_coverage
+
 lock, upgrade = COMMANDS["lock"], COMMANDS["upgrade"]
 UNKNOWN, ADDED = "replacement-unknown", "replacement-added"
 LISTING = "lockwarden.core.workspace.lock_records.list_tracked_files"

@@ -22,6 +22,8 @@ from end_to_end.support.repositories.fix_project import MIRROR_URL, require_widg
 from end_to_end.support.repositories.rule_changes import BACKEND
 from fakes.git_commands import git
 
+pytestmark = pytest.mark.for_coverage
+
 INTEL = "darwin_amd64"
 NAMED = ("--source=direct", f"--source={MIRROR_URL}")
 

@@ -10,6 +10,8 @@ from builders.versioned_releases import LOCK_FILE, render_configuration, render_
 from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_commands, require_widget
 from end_to_end.support.repositories.rule_changes import BACKEND
 
+pytestmark = pytest.mark.for_coverage
+
 TOFU_ADDRESS = "registry.opentofu.org/acme/widget"
 
 

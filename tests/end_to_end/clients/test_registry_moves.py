@@ -18,6 +18,8 @@ from end_to_end.support.repositories.fix_project import ADDRESS, MIRROR_URL, Pro
 from lockwarden.core.authentication.keys import official as official_keys
 from lockwarden.core.authentication.keys.official import OfficialKey
 
+pytestmark = pytest.mark.for_coverage
+
 NEW_ADDRESS = "registry.opentofu.org/acme/widget"
 TOFU, BASE = "--client=tofu", "--base=HEAD"
 SWAPPED, NEW_SIGNER, WEAKER = "change-hashes-swapped", "change-new-signer", "change-protection-removed"

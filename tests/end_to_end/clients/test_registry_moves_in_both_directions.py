@@ -11,6 +11,8 @@ from servers.terraform import Workspace, require_terraform
 from lockwarden.core.authentication.keys import official as official_keys
 from lockwarden.core.authentication.keys.official import OfficialKey
 
+pytestmark = pytest.mark.for_coverage
+
 REGISTRIES = {"terraform": "registry.terraform.io", "tofu": "registry.opentofu.org"}
 SWAPPED = "change-hashes-swapped"
 SOURCES = ("--source", MIRROR_URL, "--with-origin")

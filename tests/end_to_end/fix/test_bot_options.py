@@ -8,6 +8,8 @@ from end_to_end.support.modules.remote_modules import render_call
 from end_to_end.support.repositories.fix_project import REMOTE_MODULE, Project, list_codes, render_rule, require_widget
 from fakes.git_commands import git
 
+pytestmark = pytest.mark.for_coverage
+
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 GENERATE = """
 generate "versions" {

@@ -8,6 +8,8 @@ from end_to_end.support.registries.outages import fail_requests
 from end_to_end.support.repositories.fix_project import LOCK_FILE, Project, list_codes
 from servers.installed import COMMAND_TIMEOUT, PROGRAM
 
+pytestmark = pytest.mark.for_coverage
+
 
 def list_reasons(stderr: str) -> list[str]:
     return list_codes(stderr.replace("lockwarden: ", ""))

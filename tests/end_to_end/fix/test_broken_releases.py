@@ -31,6 +31,8 @@ from servers.https import make_world_handler
 
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 ALL = ["old", "new", "newest"]
 
 

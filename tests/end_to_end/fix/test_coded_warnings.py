@@ -10,6 +10,8 @@ from end_to_end.support.commands.write_gate import prepare
 from end_to_end.support.registries.incidents import POLICY, pin
 from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, list_commands
 
+pytestmark = pytest.mark.for_coverage
+
 NOT_QUERIED = "mirror-not-queried"
 MIRROR = f'network_mirror {{ url = "{MIRROR_URL}" }}'
 

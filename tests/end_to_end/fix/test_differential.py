@@ -38,6 +38,8 @@ from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.releases import Release, build_registry_sites
 from lockwarden.demo.world import World
 
+pytestmark = pytest.mark.for_coverage
+
 CLIENT_DIRECTORY = os.environ.get("RECORD_CLIENTS", "")
 SEEDS = range(200 if CLIENT_DIRECTORY or THOROUGH else 4)
 SOURCES = ("hashicorp/alpha", "acme/beta", f"{HOST}/acme/gamma")

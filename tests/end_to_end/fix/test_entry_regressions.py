@@ -35,6 +35,8 @@ from lockwarden.core.commands.fix import saving
 from lockwarden.core.values.errors import SaveError
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 AUTO = "--platform=auto"
 
 

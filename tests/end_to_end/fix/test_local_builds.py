@@ -8,6 +8,8 @@ from builders.versioned_releases import LINUX, LOCK_FILE, render_entry, render_h
 from end_to_end.support.repositories.fix_project import PLANTED_H1, PLANTED_ZH, Project, drop_zh
 from end_to_end.support.repositories.rule_changes import MAIN, Team
 
+pytestmark = pytest.mark.for_coverage
+
 
 def relock(project: Project, other_entries: str = "") -> None:
     text = render_header() + other_entries + render_entry(project.releases["old"], [PLANTED_H1])

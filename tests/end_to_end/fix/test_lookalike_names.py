@@ -10,6 +10,8 @@ from fakes.driver import drive
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 
+pytestmark = pytest.mark.for_coverage
+
 CODE = "change-near-name"
 NAMESPACES = ("hashicorp", "hashicrop", "datadog", "datad0g", "elastic")
 

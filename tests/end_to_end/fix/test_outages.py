@@ -14,6 +14,8 @@ from lockwarden.core.audit.modules.fetch.git_failures import describe_git_failur
 from lockwarden.core.workspace.git.process import GitOutput
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 STATUSES = [401, 404, 429, 503]
 
 

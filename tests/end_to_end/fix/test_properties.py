@@ -34,6 +34,8 @@ from servers.https import make_world_handler
 from lockwarden.demo.releases import HashesShape
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 SEEDS = range(int(os.environ.get("FIX_CASES", "1000" if THOROUGH else "4")))
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 OLD_RELEASES = (*["old"] * 8, "darwin replaced", "linux replaced", "old, other key", None)

@@ -7,6 +7,8 @@ from builders.versioned_releases import render_configuration, render_header
 from end_to_end.support.modules.remote_modules import GIT_MODULE, REGISTRY_MODULE, build_module_site, render_call
 from end_to_end.support.repositories.fix_project import Project, list_codes, list_hints, require_widget
 
+pytestmark = pytest.mark.for_coverage
+
 VERSIONS = {
     "1.0.0": {"main.tf": require_widget()},
     "1.1.0": {"main.tf": require_widget() + "removed {\n  from = gadget_item.a\n}\n"},

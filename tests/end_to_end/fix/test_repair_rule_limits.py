@@ -31,6 +31,8 @@ from servers.https import make_world_handler
 from lockwarden.demo.releases import HashesShape
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 TOFU = "--client=opentofu"
 TERRAFORM_ENTRY = 'provider "registry.terraform.io/acme/widget"'
 

@@ -49,6 +49,8 @@ from lockwarden.demo.world import Response, World
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 
+pytestmark = pytest.mark.for_coverage
+
 
 def test_verbose_dry_run_prints_the_diff(project: Project) -> None:
     assert '\n+  version = "1.1.0"\n' in project.assert_unchanged("--dry-run", "-v", *UPGRADE, expected=0)

@@ -1,6 +1,9 @@
 """What `fix` says about its changes."""
 
+import pytest
 from end_to_end.support.repositories.fix_project import LOCK_FILE, UPGRADE, Project, require_widget
+
+pytestmark = pytest.mark.for_coverage
 
 
 def test_reformatted_files_share_one_line(project: Project) -> None:

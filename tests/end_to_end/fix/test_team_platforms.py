@@ -12,6 +12,8 @@ from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
 
 from lockwarden.core.values.platforms import current_platform
 
+pytestmark = pytest.mark.for_coverage
+
 MANY = (*PLATFORMS, "linux_arm64", "darwin_amd64", "windows_arm64", "freebsd_amd64", "freebsd_386")
 ROOT = BACKEND + require_widget()
 

@@ -4,6 +4,8 @@ import pytest
 from builders.versioned_releases import DARWIN, LOCK_FILE, PLATFORMS, WINDOWS, render_configuration, render_header
 from end_to_end.support.repositories.fix_project import Project
 
+pytestmark = pytest.mark.for_coverage
+
 
 def render(project: Project, gadget: str, widget: str) -> str:
     return project.render(gadget) + project.render(widget).removeprefix(render_header())

@@ -17,6 +17,8 @@ from servers.https import make_world_handler
 
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 STALE, SWAPPED, BASE = "shasum-contradicts-sums", "change-hashes-swapped", "--base=HEAD"
 
 

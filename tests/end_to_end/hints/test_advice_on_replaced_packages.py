@@ -39,6 +39,8 @@ from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.review.steps import choose_steps
 from lockwarden.tui.state.files import iter_reviews
 
+pytestmark = pytest.mark.for_coverage
+
 ATTACKS = {
     # What the registry serves, and what a mirror serves.
     "replaced": ("all replaced", "old"),

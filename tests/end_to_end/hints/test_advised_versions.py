@@ -8,6 +8,8 @@ from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, Pin
 from end_to_end.support.repositories.rule_changes import POLICY
 from end_to_end.support.repositories.unknown_constraints import COMPUTED
 
+pytestmark = pytest.mark.for_coverage
+
 
 @pytest.fixture
 def roots(project: Project) -> PinnedRoots:

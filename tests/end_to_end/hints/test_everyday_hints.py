@@ -22,6 +22,8 @@ from end_to_end.support.repositories.fix_project import (
 from end_to_end.support.repositories.project_merges import start_merge
 from fakes.git_commands import git
 
+pytestmark = pytest.mark.for_coverage
+
 ROTATED = "newest, other key"
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 

@@ -22,6 +22,8 @@ from end_to_end.support.repositories.fix_project import (
 )
 from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team, render_ban
 
+pytestmark = pytest.mark.for_coverage
+
 MISSING = "lock-file-missing"
 
 

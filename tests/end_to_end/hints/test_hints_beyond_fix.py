@@ -24,6 +24,8 @@ from servers.https import make_world_handler
 
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 RESOURCE = 'resource "widget_thing" "one" {}\n'
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+import pytest
 from builders.versioned_releases import (
     LINUX,
     LOCK_FILE,
@@ -24,6 +25,8 @@ from end_to_end.support.repositories.fix_project import (
 from end_to_end.support.repositories.rule_changes import Team
 
 from lockwarden.demo.world import Response
+
+pytestmark = pytest.mark.for_coverage
 
 
 def test_new_root_fails_if_the_other_roots_have_no_verified_signer(two_roots: Team) -> None:

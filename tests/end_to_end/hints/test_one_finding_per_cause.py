@@ -29,6 +29,8 @@ from lockwarden.demo.packages import zip_package
 from lockwarden.demo.releases import sign_release
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 REQUIRE_ALL = render_rule("require", f'platforms = ["{LINUX}", "{DARWIN}"]', 'schemes = ["h1", "zh"]')
 
 

@@ -19,6 +19,8 @@ from end_to_end.support.repositories.wide_bump import DEFER, IN_COMMIT, OWN, REQ
 from lockwarden.demo.releases import sign_release
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 EVERY = len(PLATFORMS)
 OTHERS = EVERY - 1
 WITH_ORIGIN = "--with-origin"

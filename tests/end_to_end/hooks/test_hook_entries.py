@@ -8,6 +8,8 @@ from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS
 from end_to_end.support.repositories.fix_project import PLANTED_ZH, list_hints, render_rule, require_widget
 from end_to_end.support.repositories.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 
+pytestmark = pytest.mark.for_coverage
+
 HOOK = ("check", "--names-follow", "--base", "HEAD", "--")
 
 

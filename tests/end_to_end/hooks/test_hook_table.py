@@ -9,6 +9,8 @@ from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_ZH, 
 from end_to_end.support.repositories.hook_histories import HOOKS, History
 from simulation.reports import Run
 
+pytestmark = pytest.mark.for_coverage
+
 TABLE = tomllib.loads(Path(__file__).with_name("hook_table.toml").read_text())
 CELLS = [
     (flow, event, answer)

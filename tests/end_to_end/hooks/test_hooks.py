@@ -30,6 +30,8 @@ from servers.terraform import require_terraform
 from lockwarden.core.workspace.files.tracked_lock_files import search_for_commit
 from lockwarden.core.workspace.git.repository import open_repository
 
+pytestmark = pytest.mark.for_coverage
+
 HOOKS = {hook["id"]: hook for hook in yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())}
 CHECK, FIX = "lockwarden", "lockwarden-fix"
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'

@@ -32,6 +32,8 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.releases import sign_release
 
+pytestmark = pytest.mark.for_coverage
+
 INIT = ("init", "-r", "--write", "--with-origin", "--platform", LINUX, "--platform", DARWIN)
 
 

@@ -8,6 +8,8 @@ from end_to_end.support.repositories.fix_project import Project, list_codes, lis
 from lockwarden.core.trust.policy.edit import add_required_platforms, parse_generated_policy
 from lockwarden.core.trust.policy.model import NO_POLICY
 
+pytestmark = pytest.mark.for_coverage
+
 
 def run(project: Project, *arguments: str, expected: int = 0) -> str:
     result = project.lockwarden.run(*arguments, folder=project.directory, expected=expected)

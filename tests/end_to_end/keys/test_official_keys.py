@@ -12,6 +12,8 @@ from lockwarden.core.authentication.keys import official as official_keys
 from lockwarden.core.authentication.keys.official import OfficialKey, find_official_key
 from lockwarden.core.values import ProviderAddress
 
+pytestmark = pytest.mark.for_coverage
+
 NAMES = ("aws", "random")
 
 

@@ -14,6 +14,8 @@ from end_to_end.support.repositories.rule_changes import APPROVALS, MAIN, Team
 
 from lockwarden.demo.keys import SigningPart
 
+pytestmark = pytest.mark.for_coverage
+
 ADA, BOB = ed25519(), ed25519(bytes(32))
 WARNING = "approvals-signer-not-valid"
 REVOCATION = f'approvals {{\n  revoked = ["{ADA.fingerprint}"]\n}}\n'

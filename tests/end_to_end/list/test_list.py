@@ -30,6 +30,8 @@ from lockwarden import api
 from lockwarden.demo.keys import SigningPart
 from lockwarden.demo.releases import build_registry_sites
 
+pytestmark = pytest.mark.for_coverage
+
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 PUBLISHED = ("old", "new, other key", "newest")
 UNUSED_KEY = "AB" * 20

@@ -25,6 +25,8 @@ from lockwarden.core.values import Hash, ProviderAddress
 from lockwarden.demo.releases import HashesShape
 from lockwarden.tui.app import LockwardenApp
 
+pytestmark = pytest.mark.for_coverage
+
 
 def list_added(project: Project, command: str, *arguments: str, expected: int) -> set[str]:
     before = read_accepted_hashes(project)

@@ -28,6 +28,8 @@ from lockwarden.core.values.platforms import current_platform
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 REQUIRE_BOTH = render_rule("require", f'platforms = ["{LINUX}", "{DARWIN}"]')
 CANNOT_START = "provider-not-executable"
 

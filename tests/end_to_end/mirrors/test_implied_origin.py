@@ -41,6 +41,8 @@ from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_pa
 from lockwarden.demo.releases import build_registry_sites
 from lockwarden.demo.world import Response, World
 
+pytestmark = pytest.mark.for_coverage
+
 KNOWN, PRIVATE = "datadog/datadog", "hashicorp/ledger"
 ADDED = "solaris_amd64"
 ROOT_FILES = ("main.tf", ".terraform.lock.hcl")

@@ -10,6 +10,8 @@ from end_to_end.support.repositories.fix_project import LOCKED, MIRROR_URL, Proj
 
 from lockwarden.demo.mirrors import MirroredRelease, write_packed, write_unpacked
 
+pytestmark = pytest.mark.for_coverage
+
 
 def copy_packages(project: Project, name: str, address: str = "") -> MirroredRelease:
     release = project.releases[name]

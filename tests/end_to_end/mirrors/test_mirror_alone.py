@@ -51,6 +51,8 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
 from lockwarden.demo.world import Response, World
 
+pytestmark = pytest.mark.for_coverage
+
 TRUST = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")
 REQUIRE_LINUX = render_rule("require", f'platforms = ["{LINUX}"]')
 BOTH = ("--platform", LINUX, "--platform", DARWIN)

@@ -16,6 +16,8 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.demo.releases import HashesShape
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 CHECK = ("check", "--with-origin", "--format=json")
 NAMED = ("--source=direct", f"--source={MIRROR_URL}")
 UNUSED = "solaris_amd64"

@@ -8,6 +8,8 @@ from end_to_end.support.repositories.fix_project import PLANTED_H1, Project
 
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 
 def lock_with_gadget(project: Project, widget: str) -> None:
     gadget = project.releases["old gadget"]

@@ -22,6 +22,8 @@ from end_to_end.support.mirrors.company import (
 )
 from end_to_end.support.repositories.fix_project import MIRROR_URL, list_codes, list_commands, list_hints, render_rule
 
+pytestmark = pytest.mark.for_coverage
+
 MISSING = "approved-build-missing"
 
 

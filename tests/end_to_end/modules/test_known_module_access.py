@@ -17,6 +17,8 @@ from end_to_end.support.repositories.rule_changes import BACKEND, Team
 
 from lockwarden.demo.world import Response, World
 
+pytestmark = pytest.mark.for_coverage
+
 STORAGE, OTHER, PUBLIC = "storage.example.test", "other.example.test", "registry.terraform.io"
 GITHUB = "github.example.test"
 """Stands in for github.com, which the test server has no certificate for."""

@@ -19,6 +19,8 @@ from servers.https import make_world_handler
 from lockwarden.core.audit.settings.known_hosts import get_contacted_host
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 OTHER_HOST = "other.example.test"
 OTHER_ARCHIVE = f"https://{OTHER_HOST}/net.zip"
 UNCHECKED = "module-change-unchecked"

@@ -11,6 +11,8 @@ from end_to_end.support.repositories.fix_project import Project, list_codes, lis
 from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
 from end_to_end.support.repositories.rule_changes import POLICY
 
+pytestmark = pytest.mark.for_coverage
+
 INSTALLED = "dev/.terraform/modules/net"
 CHECK_HOOK = "check", "--names-follow", "--base=HEAD", "--"
 FIX_HOOK = "fix", "--names-follow", "--"

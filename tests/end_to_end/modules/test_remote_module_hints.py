@@ -8,6 +8,8 @@ from builders.versioned_releases import LINUX, make_key, make_release, render_co
 from end_to_end.support.modules.remote_modules import GIT_MODULE, REGISTRY_MODULE, build_module_site, render_call
 from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_hints, require_widget
 
+pytestmark = pytest.mark.for_coverage
+
 UNDECLARED = 'resource "widget_item" "a" {}\n'
 MODULES = {
     "1.0.0": require_widget("< 1.1"),

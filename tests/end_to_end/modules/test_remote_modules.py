@@ -48,7 +48,7 @@ def world(project: Project, module_site):
     return project.publish("old", "new", "newest", sites=[module_site])
 
 
-pytestmark = pytest.mark.usefixtures("world")
+pytestmark = [pytest.mark.for_coverage, pytest.mark.usefixtures("world")]
 
 
 def count_requests(project: Project) -> Counter:

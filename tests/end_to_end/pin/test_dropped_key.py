@@ -13,6 +13,8 @@ from end_to_end.support.repositories.fix_project import (
     render_rule,
 )
 
+pytestmark = pytest.mark.for_coverage
+
 
 def drop_pinned_key(project: Project, release: str, *, has_other_key: bool = True) -> None:
     (pinned,) = project.releases[release].offered

@@ -14,6 +14,8 @@ from lockwarden.core.authentication.keys import official as official_keys
 from lockwarden.core.authentication.keys.official import OfficialKey
 from lockwarden.core.review.signers.pin_plans import MergeAdvice
 
+pytestmark = pytest.mark.for_coverage
+
 OLD, ROTATED = "old", "new, other key"
 IGNORE = 'ignore {\ncodes = ["change-new-signer"]\nreason = "A new key for each release"\n}\n'
 

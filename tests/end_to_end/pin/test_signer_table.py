@@ -9,6 +9,8 @@ from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_c
 from end_to_end.support.repositories.rule_changes import BACKEND, Team
 from end_to_end.support.tui.tui_state import tui_without_screen
 
+pytestmark = pytest.mark.for_coverage
+
 NEW_SIGNER, UNCHECKED, KEY_CHANGED = "change-new-signer", "change-signer-unchecked", "key-changed"
 EXIT_CODES = {None: 0, NEW_SIGNER: 1, KEY_CHANGED: 1, UNCHECKED: 3}
 IGNORE = 'ignore {\ncodes = ["change-new-signer"]\npaths = ["%s"]\nreason = "A new key for each release"\n}\n'

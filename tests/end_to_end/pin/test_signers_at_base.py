@@ -6,6 +6,8 @@ from end_to_end.support.registries.incidents import POLICY
 from end_to_end.support.repositories.fix_project import Project, list_codes
 from end_to_end.support.repositories.rule_changes import Team
 
+pytestmark = pytest.mark.for_coverage
+
 OLD, STRANGER = "old", "new, other key"
 EXPIRED = 'ignore {\ncodes = ["change-new-signer"]\nuntil = "2020-01-01"\nreason = "A trial"\n%s}\n'
 EXPIRED_BLOCKS = {

@@ -21,6 +21,8 @@ from end_to_end.support.repositories.fix_project import (
 from end_to_end.support.repositories.rule_changes import BACKEND, Team
 from fakes.git_commands import git
 
+pytestmark = pytest.mark.for_coverage
+
 MISSING = "lock-file-missing"
 
 

@@ -21,6 +21,8 @@ from end_to_end.support.mirrors.company import (
 )
 from end_to_end.support.repositories.fix_project import MIRROR_URL, list_commands, list_hints, render_rule
 
+pytestmark = pytest.mark.for_coverage
+
 NOT_EXCLUDED = "in-house-not-excluded"
 MIRROR = f'network_mirror {{ url = "{MIRROR_URL}" }}'
 STARTER = render_rule("require", "signed = true", 'schemes = ["h1", "zh"]', f'platforms = ["{LINUX}", "{DARWIN}"]')

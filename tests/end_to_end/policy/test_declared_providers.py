@@ -19,6 +19,8 @@ from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, 
 from end_to_end.support.tui.company_review import choose_latest, open_review, read_records
 from end_to_end.support.tui.hint_following import approve
 
+pytestmark = pytest.mark.for_coverage
+
 TRUST = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")
 
 

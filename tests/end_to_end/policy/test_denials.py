@@ -32,6 +32,8 @@ from end_to_end.support.repositories.fix_project import (
 from lockwarden import api
 from lockwarden.demo.keys import SigningPart
 
+pytestmark = pytest.mark.for_coverage
+
 MIRROR = f"--source={MIRROR_URL}"
 DENY_PROVIDER = deny('providers = ["acme/*"]')
 TRUSTED_MIRROR = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")

@@ -22,6 +22,8 @@ from end_to_end.support.repositories.fix_project import (
 from lockwarden.demo.releases import sign_release
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 NOW = datetime.now(UTC)
 
 

@@ -20,6 +20,8 @@ from end_to_end.support.repositories.fix_project import (
 from end_to_end.support.tui.tui_state import audit_in_tui_state, tui_without_screen
 from fakes.git_commands import git
 
+pytestmark = pytest.mark.for_coverage
+
 ADDED = "replacement-added"
 IGNORE = f'ignore {{ codes = ["{ADDED}"] providers = ["acme/widget"] reason = "Fixtures" }}\n'
 UNQUERIED_MIRROR = f'mirror "{MIRROR_URL}" {{\n  providers = ["*/*/*"]\n  trusted = true\n}}\n'

@@ -8,6 +8,8 @@ from end_to_end.support.repositories.rule_changes import BACKEND
 
 from lockwarden.core.values.errors import ToolError
 
+pytestmark = pytest.mark.for_coverage
+
 HIDDEN, BAN_HIDDEN = "policy-hidden", "denial-not-applied"
 NESTED, SELECTED = f"prod/{POLICY}", "../selected.hcl"
 SIGNED = render_rule("require", "signed = true")

@@ -11,6 +11,8 @@ from lockwarden.core.trust.approvals.read import read_approvals
 from lockwarden.core.trust.approvals.record import append_approval
 from lockwarden.core.values import ProviderAddress, Version
 
+pytestmark = pytest.mark.for_coverage
+
 
 def approve_on_branch(company, name, version, *, is_signed=False, locks=False):
     company.git("checkout", "-b", version, "origin/main")

@@ -3,6 +3,8 @@
 import pytest
 from end_to_end.support.repositories.fix_project import Project, list_codes
 
+pytestmark = pytest.mark.for_coverage
+
 
 def write_conflict(project: Project) -> str:
     project.publish("new", "newest")

@@ -10,6 +10,8 @@ from end_to_end.support.registries.incidents import POLICY
 from end_to_end.support.repositories.fix_project import Project, drop_zh, list_codes, require_widget
 from end_to_end.support.repositories.rule_changes import MAIN, Team
 
+pytestmark = pytest.mark.for_coverage
+
 
 @pytest.mark.parametrize("constraint", ["", "1.1.0"])
 def test_release_that_the_merged_pins_reject_gains_no_hash(project: Project, constraint: str) -> None:

@@ -15,6 +15,8 @@ from end_to_end.support.repositories.project_merges import start_merge
 from end_to_end.support.repositories.rule_changes import APPROVALS
 from fakes.git_commands import git
 
+pytestmark = pytest.mark.for_coverage
+
 ROTATED = "newest, other key"
 
 

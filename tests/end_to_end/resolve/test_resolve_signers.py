@@ -21,6 +21,8 @@ from servers.https import make_world_handler
 
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 KNOWN, ROTATED = "new", "newest, other key"
 IGNORE = 'ignore {\ncodes = ["change-new-signer"]\nreason = "A new key for each release"\n}\n'
 

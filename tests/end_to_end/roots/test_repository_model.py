@@ -16,6 +16,8 @@ from fakes.driver import Driver, drive
 
 from lockwarden.tui.app import LockwardenApp
 
+pytestmark = pytest.mark.for_coverage
+
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 UNIT = 'terraform {\n  source = "../modules//app"\n}\n'
 

@@ -6,6 +6,8 @@ import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, render_header, render_requirement
 from end_to_end.support.repositories.fix_project import Project, list_codes, list_commands, require_widget
 
+pytestmark = pytest.mark.for_coverage
+
 COMPONENT = "network/main.tf"
 
 

@@ -8,6 +8,8 @@ from end_to_end.support.repositories.fix_project import UPGRADE, list_codes, req
 from end_to_end.support.repositories.rule_changes import BACKEND, POLICY
 from fakes.git_commands import git
 
+pytestmark = pytest.mark.for_coverage
+
 MODULE = "modules/network"
 MODULE_LOCK = f"{MODULE}/{LOCK_FILE}"
 BUCKET = "s3::https://bucket.example.test/setup.zip"

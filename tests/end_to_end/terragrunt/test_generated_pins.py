@@ -7,6 +7,8 @@ from end_to_end.support.repositories.fix_project import Project, list_codes, req
 from end_to_end.support.repositories.pinned_roots import EDIT, PinnedRoots, list_obstacles
 from servers.terraform import Workspace, require_terraform
 
+pytestmark = pytest.mark.for_coverage
+
 # The two units render the pin on different lines.
 PARENT = """\
 generate "versions" {

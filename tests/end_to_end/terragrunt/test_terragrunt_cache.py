@@ -18,6 +18,8 @@ from lockwarden import api
 from lockwarden.core.commands.loading.state import Selection
 from lockwarden.core.review.gate.by_hand import permit_by_hand
 
+pytestmark = pytest.mark.for_coverage
+
 CACHED = f".terragrunt-cache/unit/source/{LOCK_FILE}"
 
 

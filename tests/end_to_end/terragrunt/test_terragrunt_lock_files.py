@@ -8,6 +8,8 @@ from builders.versioned_releases import LOCK_FILE
 from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
 from fakes.git_commands import git
 
+pytestmark = pytest.mark.for_coverage
+
 CHANGE = ("-r", "--affected-only", "--base", "HEAD")
 GENERATED = "live/.terragrunt-stack/app"
 STACK = 'unit "app" {\n  source = "../units/app"\n  path = "app"\n}\n'

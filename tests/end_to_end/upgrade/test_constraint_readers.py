@@ -14,6 +14,8 @@ from lockwarden.core.commands.repair_plans.constraints.users import Reason
 from lockwarden.core.terraform.configuration.parsing.files import ConfigurationLimits
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
+pytestmark = pytest.mark.for_coverage
+
 MODULE = "modules/shared"
 EXEMPTION = 'ignore {\n  codes = ["lock-file-missing"]\n  paths = ["prod/**"]\n  reason = "A template"\n}\n'
 UNCLOSED = "locals {\n"

@@ -19,6 +19,8 @@ from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, Pin
 from end_to_end.support.repositories.rule_changes import BACKEND, POLICY
 from fakes.git_commands import git
 
+pytestmark = pytest.mark.for_coverage
+
 
 @pytest.fixture
 def roots(project: Project) -> PinnedRoots:

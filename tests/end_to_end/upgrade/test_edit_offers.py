@@ -8,6 +8,8 @@ from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, Pin
 from end_to_end.support.repositories.rule_changes import POLICY
 from end_to_end.support.repositories.unknown_constraints import S3_MODULE
 
+pytestmark = pytest.mark.for_coverage
+
 GENERATED = "// GENERATED AUTOMATICALLY DO NOT EDIT\n" + require_widget("1.0.0")
 
 

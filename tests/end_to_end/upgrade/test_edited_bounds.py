@@ -5,6 +5,8 @@ from end_to_end.support.repositories.fix_project import REMOTE_MODULE, Project, 
 from end_to_end.support.repositories.pinned_roots import PinnedRoots
 from end_to_end.support.repositories.unknown_constraints import S3_MODULE
 
+pytestmark = pytest.mark.for_coverage
+
 
 @pytest.fixture
 def roots(project: Project) -> PinnedRoots:

@@ -16,6 +16,8 @@ from lockwarden.core.commands.repair_plans.model import FixResult
 from lockwarden.core.values import Platform
 from lockwarden.demo.transport import WorldTransport
 
+pytestmark = pytest.mark.for_coverage
+
 
 @pytest.fixture
 def roots(project: Project) -> PinnedRoots:

@@ -11,6 +11,8 @@ from end_to_end.support.repositories.rule_changes import POLICY
 
 from lockwarden.core.commands.repair_plans.versions.holds import KEPT_CEILING
 
+pytestmark = pytest.mark.for_coverage
+
 ROUTINE = "--all", "--level=minor"
 SELECTED_CALL = """
 variable "edition" {

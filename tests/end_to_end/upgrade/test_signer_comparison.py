@@ -23,6 +23,8 @@ from lockwarden.core.authentication.keys.official import OFFICIAL_KEYS, Official
 from lockwarden.demo.keys import SigningPart
 from lockwarden.demo.world import Response
 
+pytestmark = pytest.mark.for_coverage
+
 
 def serve_other_key_for_old_release(project: Project, new: str) -> None:
     project.releases["old"] = replace(project.releases["old"], offered=project.releases["new, other key"].offered)

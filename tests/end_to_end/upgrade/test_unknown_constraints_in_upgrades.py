@@ -17,6 +17,8 @@ from end_to_end.support.repositories.pinned_roots import EDIT, PinnedRoots
 from end_to_end.support.repositories.rule_changes import POLICY
 from end_to_end.support.repositories.unknown_constraints import COMPUTED, S3_MODULE
 
+pytestmark = pytest.mark.for_coverage
+
 
 @pytest.fixture
 def roots(project: Project) -> PinnedRoots:

@@ -34,6 +34,8 @@ from end_to_end.support.repositories.fix_project import (
 )
 from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
 
+pytestmark = pytest.mark.for_coverage
+
 GADGET = "registry.terraform.io/acme/gadget"
 COMMANDS = {"upgrade": ("upgrade",), "fix": ("fix", "--upgrade")}
 

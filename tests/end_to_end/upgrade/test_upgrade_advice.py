@@ -18,6 +18,8 @@ from end_to_end.support.repositories.fix_project import (
 from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
 from end_to_end.support.repositories.rule_changes import POLICY
 
+pytestmark = pytest.mark.for_coverage
+
 
 @pytest.fixture
 def roots(project: Project) -> PinnedRoots:

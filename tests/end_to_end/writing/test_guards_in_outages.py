@@ -34,6 +34,8 @@ from lockwarden.demo.world import Response, World
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.review.steps import choose_steps
 
+pytestmark = pytest.mark.for_coverage
+
 OLD_SIGNATURE, OLD_MAC_PACKAGE = r"1\.0\.0/SHA256SUMS\.sig", r"_1\.0\.0_darwin_arm64\.zip"
 MIRROR, ORIGIN = f"--source={MIRROR_URL}", "--source=direct"
 

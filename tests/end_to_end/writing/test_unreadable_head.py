@@ -4,6 +4,8 @@ import pytest
 from builders.versioned_releases import DARWIN
 from end_to_end.support.repositories.fix_project import Project, drop_zh, list_codes
 
+pytestmark = pytest.mark.for_coverage
+
 
 def commit_conflict(project: Project) -> None:
     project.lock_file.write_text(

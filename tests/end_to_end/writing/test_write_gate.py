@@ -6,6 +6,8 @@ from end_to_end.support.commands.gate_table import EXPECTED, WRITERS, prepare
 from end_to_end.support.commands.write_gate import read_accepted_hashes
 from end_to_end.support.repositories.fix_project import Project
 
+pytestmark = pytest.mark.for_coverage
+
 
 @pytest.mark.parametrize("writer", WRITERS)
 @pytest.mark.parametrize("hazard", EXPECTED)

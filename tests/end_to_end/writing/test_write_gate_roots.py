@@ -21,6 +21,8 @@ from lockwarden.core.review.mirrors.approval import lock_packages
 from lockwarden.core.review.mirrors.comparison import MirrorStatus, compare_mirror
 from lockwarden.tui.state.files import iter_reviews
 
+pytestmark = pytest.mark.for_coverage
+
 HONEST = [
     "agrees",
     "other platforms",
