@@ -107,12 +107,12 @@ def test_policy_that_only_saves_the_mirror_is_extended_once(company: Company) ->
     assert path.read_text() == extended
 
 
-def test_policy_with_more_than_a_mirror_gains_only_pins(company: Company) -> None:
+def test_policy_with_more_than_a_mirror_gains_only_pins_and_the_named_platforms(company: Company) -> None:
     company.adopt(PATCHED, rules=render_rule("require", "signed = true"))
     company.run_text(*INIT, expected=0)
     blocks = re.findall(r"^[-+](\w+) ", company.git("diff"), re.MULTILINE)
-    assert "signing_key" in blocks
-    assert set(blocks) <= {"signing_key", "sources"}
+    assert blocks.count("require") == 1
+    assert set(blocks) - {"sources"} == {"signing_key", "require"}
 
 
 def test_invalid_policy_is_left_alone(company: Company) -> None:
