@@ -3,7 +3,7 @@
 Start reading at `run_check` in `commands/check/run.py`. Each package's docstring says what belongs in it.
 
 - `commands` has the steps of each command, and `audit` sends their queries and downloads.
-- `workspace` finds what is under review: lock files, roots and Git revisions.
+- `workspace` finds what is under review, and reads and saves lock files, policies and approvals.
 - `sources` queries one registry, mirror or directory.
 - `authentication` verifies signatures and hashes packages.
 - `review` gives each hash a verdict, and decides the exit code and whether a write is allowed.
@@ -13,7 +13,8 @@ Start reading at `run_check` in `commands/check/run.py`. Each package's docstrin
 - `terraform`, `system` and `values` have the clients' file formats, the operating system and the shared types.
 
 `tests/unit` mirrors these packages, so the tests of `core/review/verdicts` are in `tests/unit/review/verdicts`.
-`tests/end_to_end` tests whole commands. `docs/architecture.md` has the layers and the design decisions.
+`tests/contract` has the tests against real programs and servers, such as gpg and Git, and `tests/end_to_end` those of
+whole commands. `docs/architecture.md` has the layers and the design decisions.
 """
 
 __version__ = "0.19.0"

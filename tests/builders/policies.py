@@ -24,8 +24,8 @@ from lockwarden.core.authentication.evidence.observations import Document, Obser
 from lockwarden.core.authentication.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict
 from lockwarden.core.trust.approvals.model import Approval
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.trust.policy.model import Policy, PolicyRequirement, Rule, TrustedKey, TrustedMirror
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash

@@ -10,8 +10,8 @@ from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict
 from lockwarden.core.trust.approvals.model import NO_APPROVALS, Approval, Approvals
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.trust.policy.model import NO_POLICY, Policy, Rule, TrustedKey
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client

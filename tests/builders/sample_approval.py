@@ -2,8 +2,8 @@
 
 from datetime import UTC, date, datetime
 
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict
 from lockwarden.core.trust.approvals.model import Approval
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.versions import Version

@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.forge import CREATED, Forge
+from contract.gpg_signatures.forge import CREATED, Forge
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from lockwarden.core.authentication.gpg.verify import SignatureVerifier, find_gpg

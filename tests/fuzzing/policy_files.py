@@ -4,8 +4,8 @@ import re
 from pathlib import Path
 
 from fuzzing.oracle import ensure
+from lockwarden.core.trust.approvals.append import append_approval
 from lockwarden.core.trust.approvals.read import read_approvals
-from lockwarden.core.trust.approvals.record import append_approval
 from lockwarden.core.trust.policy.edit import with_signing_key
 from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.errors import ApprovalsError, OwnFileEditError, PolicyError

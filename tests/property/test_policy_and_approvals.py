@@ -20,10 +20,10 @@ from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.terraform.hcl.parser import read_hcl
 from lockwarden.core.terraform.hcl.syntax import HclList, Literal
 from lockwarden.core.terraform.hcl.writing import format_hcl_block, quote_hcl_string
+from lockwarden.core.trust.approvals.append import append_approval
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict
 from lockwarden.core.trust.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approval
 from lockwarden.core.trust.approvals.read import read_approvals
-from lockwarden.core.trust.approvals.record import append_approval
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.trust.policy.edit import with_mirror, with_signing_key
 from lockwarden.core.trust.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.trust.policy.read import read_policy

@@ -30,8 +30,8 @@ from lockwarden.core.review.model.context import (
 from lockwarden.core.review.model.side_rules import SideRules
 from lockwarden.core.review.verdicts.package_approvals import list_downloaded_packages
 from lockwarden.core.terraform.lockfile.model import LockedProvider
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict
 from lockwarden.core.trust.approvals.model import Approvals
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values import Client, ClientSettings, ProblemCode, Severity
 from lockwarden.core.values.problem import Problem

@@ -24,7 +24,7 @@ from lockwarden.core.review.signers.key_use import KeyUse, collect_key_uses
 from lockwarden.core.review.signers.pin_plans import PinNeeds
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning
 from lockwarden.core.review.verdicts.reasons import Tone, format_fingerprint
-from lockwarden.core.trust.approvals.record import append_approval
+from lockwarden.core.trust.approvals.append import append_approval
 from lockwarden.core.trust.policy.edit import with_denial, with_mirror
 from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values import ProviderAddress, Version

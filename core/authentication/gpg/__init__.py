@@ -1,6 +1,7 @@
 """Verifies detached OpenPGP signatures with gpg in a temporary home directory, one key block at a time.
 
 Start reading at `SignatureVerifier` in `verify.py`. `judge.py` decides the result from what gpg reports.
+The verifier's tests run the real gpg, so they are in `tests/contract/gpg_signatures`.
 
 `docs/clients.md` has the differences from `init` that users can act on. These are the others, as observed with
 Terraform 1.11.4 and OpenTofu 1.12.6. A client accepts, but Lockwarden rejects:

@@ -27,8 +27,8 @@ from lockwarden.core.sources.local.layout import parse_archive_name
 from lockwarden.core.sources.local.writing import MirroredProvider
 from lockwarden.core.system.atomic_writing import describe_os_error
 from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.trust.approvals.append import append_approvals
 from lockwarden.core.trust.approvals.model import Approval
-from lockwarden.core.trust.approvals.record import append_approvals
 from lockwarden.core.values import Platform, Severity
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.context_finder import ContextFinder

@@ -18,8 +18,8 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict
 from lockwarden.core.trust.approvals.model import Approval
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.trust.policy.in_house import list_requirements
 from lockwarden.core.values import Hash, Platform
 

@@ -7,8 +7,8 @@ from lockwarden.core.authentication.evidence.source_answers import SourceKind
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.terraform.lockfile.model import LockFile
+from lockwarden.core.trust.approvals.approver_verdicts import VerdictKind
 from lockwarden.core.trust.approvals.model import Approval, Approvals
-from lockwarden.core.trust.approvals.verdicts import VerdictKind
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.hashes import ZH

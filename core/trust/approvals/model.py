@@ -10,7 +10,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.authentication.keys.schemes import EvidenceState, SignatureScheme
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 
 DEFAULT_VALIDITY: Final = timedelta(days=365)

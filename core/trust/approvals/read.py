@@ -31,8 +31,8 @@ from lockwarden.core.authentication.keys.fingerprints import read_fingerprint
 from lockwarden.core.terraform.hcl.blocks import BlockReader, BlockSchema, LocatedString, read_blocks
 from lockwarden.core.terraform.hcl.dates import parse_last_day
 from lockwarden.core.terraform.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict
 from lockwarden.core.trust.approvals.model import MAX_BYTES, MAX_CACHED_VERSIONS, Approval, Approvals
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.errors import ApprovalsError, InputError
 from lockwarden.core.values.platforms import read_platform

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, LINUX, MIB, Scene, entry, unsigned
-from contract.signatures.forge import Forge, packet
-from contract.signatures.gpg_keyring import SIGNED, GpgKeyring, Key
+from contract.gpg_signatures.forge import Forge, packet
+from contract.gpg_signatures.gpg_keyring import SIGNED, GpgKeyring, Key
 
 from lockwarden.demo.keys import SigningKey
 from lockwarden.demo.releases import Release

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
-from contract.signatures.gpg_keyring import find_leaked_processes
+from contract.gpg_signatures.gpg_keyring import find_leaked_processes
 
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.workspace.git.model import GitLimits

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LINUX
-from contract.signatures.gpg_keyring import open_keyring
+from contract.gpg_signatures.gpg_keyring import open_keyring
 from end_to_end.support.repositories.fix_project import PLANTED_H1, list_codes, render_rule
 from fakes.driver import drive
 

@@ -86,7 +86,7 @@ def test_signature_tests_use_the_selected_gpg(tmp_path):
     program.write_text(f'#!/bin/sh\necho "$*" >>"{log}"\nexec "{shutil.which("gpg")}" "$@"\n')
     program.chmod(0o755)
     # These tests make keys, and verify signatures with Lockwarden's own code.
-    test = "tests/contract/signatures/test_expiry.py"
+    test = "tests/contract/gpg_signatures/test_expiry.py"
     command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "--exitfirst", test]
 
     subprocess.run(command, cwd=ROOT, env={"PATH": os.environ["PATH"], "LOCKWARDEN_TEST_GPG": program}, check=True)

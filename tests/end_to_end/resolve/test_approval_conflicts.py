@@ -7,8 +7,8 @@ from end_to_end.support.mirrors.company import APPROVALS, HOST, NEW, NEWEST, PAT
 from end_to_end.support.tui.company_review import read_records
 from msgspec.structs import replace
 
+from lockwarden.core.trust.approvals.append import append_approval
 from lockwarden.core.trust.approvals.read import read_approvals
-from lockwarden.core.trust.approvals.record import append_approval
 from lockwarden.core.values import ProviderAddress, Version
 
 pytestmark = pytest.mark.for_coverage

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.gpg_keyring import DOCUMENT, NOW, GpgKeyring, Key
+from contract.gpg_signatures.gpg_keyring import DOCUMENT, NOW, GpgKeyring, Key
 from fakes.releases import DIRECT, audit, release
 from msgspec.structs import replace
 

@@ -31,7 +31,7 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.terraform.lockfile.model import LockedProvider
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict
 from lockwarden.core.trust.policy.model import Policy
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash

@@ -12,7 +12,7 @@ from lockwarden.core.review.editing.recording import build_approval, filter_appr
 from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict
 from lockwarden.core.values import Platform
 from lockwarden.core.values.hashes import Hash
 

@@ -7,8 +7,8 @@ from msgspec.structs import replace
 
 from lockwarden.core.authentication.evidence.source_answers import Outcome, PackageFacts, SourceKind, SourceRef
 from lockwarden.core.review.verdicts.package_approvals import DownloadedPackage, find_package_approval
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict
 from lockwarden.core.trust.approvals.model import Approval, Approvals
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 
 LINUX, MAC = Platform.parse("linux_amd64"), Platform.parse("darwin_arm64")

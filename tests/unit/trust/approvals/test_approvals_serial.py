@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 from builders.sample_approval import APPROVAL, BLOCK
 
+from lockwarden.core.trust.approvals.append import HEADER, append_approval
 from lockwarden.core.trust.approvals.model import NO_APPROVALS
 from lockwarden.core.trust.approvals.read import read_approvals
-from lockwarden.core.trust.approvals.record import HEADER, append_approval
 from lockwarden.core.trust.approvals.serial import set_serial
 from lockwarden.core.values.errors import InputError, OwnFileEditError
 from lockwarden.core.workspace.files.approvals_signing import prepare_signing

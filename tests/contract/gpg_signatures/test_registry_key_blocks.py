@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
+from contract.gpg_signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
 
 from lockwarden.core.authentication.gpg.limits import SignatureLimits
 from lockwarden.core.authentication.gpg.verify import SignatureVerifier

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.forge import Forge
-from contract.signatures.gpg_keyring import (
+from contract.gpg_signatures.forge import Forge
+from contract.gpg_signatures.gpg_keyring import (
     DOCUMENT,
     NOW,
     GpgKeyring,

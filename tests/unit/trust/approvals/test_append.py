@@ -11,9 +11,9 @@ from builders.tables import table
 from msgspec.structs import replace
 from servers.terraform import require_terraform
 
+from lockwarden.core.trust.approvals.append import append_approval, append_approvals
 from lockwarden.core.trust.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approval
 from lockwarden.core.trust.approvals.read import read_approvals
-from lockwarden.core.trust.approvals.record import append_approval, append_approvals
 from lockwarden.core.values.errors import ApprovalsError, FileChangedError, OwnFileEditError, SaveError
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.workspace.files.approvals_files import load_local_approvals, locate_approvals, save_approvals

@@ -3,7 +3,7 @@
 import base64
 
 import pytest
-from contract.signatures.forge import SIGNED, Forge, packet
+from contract.gpg_signatures.forge import SIGNED, Forge, packet
 
 from lockwarden.core.workspace.files.policy_keys import read_gpg_key
 

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.forge import Forge
-from contract.signatures.gpg_keyring import DOCUMENT, NOW, SIGNED, GpgKeyring, Key, SignatureEvaluator
+from contract.gpg_signatures.forge import Forge
+from contract.gpg_signatures.gpg_keyring import DOCUMENT, NOW, SIGNED, GpgKeyring, Key, SignatureEvaluator
 
 from lockwarden.core.authentication.gpg.limits import SignatureLimits
 from lockwarden.core.authentication.gpg.verify import SignatureVerifier

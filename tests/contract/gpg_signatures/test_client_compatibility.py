@@ -7,8 +7,8 @@ rejection is expected.
 from collections.abc import Callable
 
 import pytest
-from contract.signatures.forge import SIGNED, Forge, packet, subpacket
-from contract.signatures.gpg_keyring import DOCUMENT, NOW, GpgKeyring, SignatureEvaluator
+from contract.gpg_signatures.forge import SIGNED, Forge, packet, subpacket
+from contract.gpg_signatures.gpg_keyring import DOCUMENT, NOW, GpgKeyring, SignatureEvaluator
 
 from lockwarden.core.authentication.keys.signing_keys import SignatureState
 

@@ -1,7 +1,7 @@
 """Keys, subkeys and user IDs that were revoked."""
 
 import pytest
-from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
+from contract.gpg_signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
 
 from lockwarden.core.authentication.keys.signing_keys import KeyState, SignatureState
 

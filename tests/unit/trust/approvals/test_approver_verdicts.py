@@ -3,7 +3,7 @@
 import pytest
 
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.trust.approvals.verdicts import ApprovalVerdict, VerdictKind
+from lockwarden.core.trust.approvals.approver_verdicts import ApprovalVerdict, VerdictKind
 
 
 @pytest.mark.parametrize(

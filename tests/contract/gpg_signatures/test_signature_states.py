@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
+from contract.gpg_signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
 
 from lockwarden.core.authentication.gpg.verify import SignatureVerifier
 from lockwarden.core.authentication.keys.signing_keys import SignatureState

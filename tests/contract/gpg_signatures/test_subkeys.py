@@ -2,7 +2,7 @@
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
+from contract.gpg_signatures.gpg_keyring import GpgKeyring, Key, SignatureEvaluator
 
 from lockwarden.core.authentication.gpg.verify import SignatureVerifier
 from lockwarden.core.authentication.keys.signing_keys import KeyState, SignatureState

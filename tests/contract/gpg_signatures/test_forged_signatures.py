@@ -2,8 +2,8 @@
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.forge import Forge, packet, subpacket
-from contract.signatures.gpg_keyring import GpgKeyring, SignatureEvaluator
+from contract.gpg_signatures.forge import Forge, packet, subpacket
+from contract.gpg_signatures.gpg_keyring import GpgKeyring, SignatureEvaluator
 
 from lockwarden.core.authentication.gpg.verify import SignatureVerifier
 from lockwarden.core.authentication.keys.signing_keys import SignatureState

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.gpg_keyring import DOCUMENT, GpgKeyring, Key, SignatureEvaluator, VerifierAt
+from contract.gpg_signatures.gpg_keyring import DOCUMENT, GpgKeyring, Key, SignatureEvaluator, VerifierAt
 
 from lockwarden.core.authentication.gpg.verify import SignatureVerifier
 from lockwarden.core.authentication.keys.signing_keys import KeyState, SignatureState

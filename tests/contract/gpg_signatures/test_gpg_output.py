@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 from builders.tables import table
-from contract.signatures.gpg_keyring import NOW
+from contract.gpg_signatures.gpg_keyring import NOW
 
 from lockwarden.core.authentication.gpg.blocks import KeyBlock, find_key_rejection
 from lockwarden.core.authentication.gpg.colons import Certificate, KeyFacts, read_certificates, read_time

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from builders.verifying import verify_now
-from contract.signatures.gpg_keyring import (
+from contract.gpg_signatures.gpg_keyring import (
     DOCUMENT,
     NOW,
     GpgKeyring,
