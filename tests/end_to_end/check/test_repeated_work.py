@@ -264,7 +264,7 @@ def test_hook_does_not_take_line_endings_for_an_edit(two_roots: Team) -> None:
     two_roots.lock("dev", "new")
     project.write({f"prod/app/{LOCK_FILE}": project.render("old").replace("\n", "\r\n")})
     names = f"dev/{LOCK_FILE}", f"prod/app/{LOCK_FILE}"
-    with spy_on("lockwarden.cli.commands.check.render_report") as render:
+    with spy_on("lockwarden.cli.commands.check._iter_json_report") as render:
         two_roots.run("check", "--names-follow", "--base=HEAD", "--format=json", "--", *names)
     assert [file.is_unaffected for file in render.call_args.args[0].files] == [False, True]
 

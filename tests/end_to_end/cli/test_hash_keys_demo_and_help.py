@@ -207,7 +207,7 @@ class TestUsage:
             "-V, --version",
         ):
             assert option in output
-        assert "lockwarden --base origin/main" in output
+        assert "lockwarden --branch origin/renovate/aws" in output
         assert output.count("--base REV") == 1
         assert "Exit codes: 0" in " ".join(output.split())
         assert lockwarden.run("help", folder=tmp_path, expected=0).out == output
