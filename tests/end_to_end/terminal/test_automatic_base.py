@@ -61,6 +61,7 @@ def test_long_lived_branch_is_not_compared_with_the_topics_base(team: Team, open
 
     async def scenario(d: Driver) -> None:
         assert read_result(d) == (MAIN, 1)
+        team.git("update-ref", "refs/remotes/origin/develop", "HEAD")  # Unpushed commits would still be reviewed.
         team.git("checkout", "-b", "develop")
         await follow_disk(d)
         assert read_result(d) == ("", 0)
