@@ -75,16 +75,15 @@ def plan_stand_ins(pairs: Iterable[tuple[LockFile, ReviewContext]], earlier: Col
         for precedents in context.change.precedents.values():
             if stand_in := find_stand_in(precedents.with_audits(audits), context):
                 releases.add(identify_release(stand_in))
-    return [
-        ReleasePlan(
-            address=address,
-            version=version,
-            locked=frozenset(),
-            registry_trust=RegistryTrust.UNAVAILABLE,
-            is_changed=True,
-        )
-        for address, version in releases - audits.keys()
-    ]
+    return [plan_signer_audit(release) for release in releases - audits.keys()]
+
+
+def plan_signer_audit(release: _Release) -> ReleasePlan:
+    """Plan a release of which only the signer matters."""
+    address, version = release
+    return ReleasePlan(
+        address=address, version=version, locked=frozenset(), registry_trust=RegistryTrust.UNAVAILABLE, is_changed=True
+    )
 
 
 def _needs_old_packages(before: LockedProvider, entry: LockedProvider) -> bool:

@@ -12,26 +12,35 @@ from lockwarden.core.audit.replacements.release_evidence import EvidenceCollecto
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.authentication.evidence.events import EventCallback
+from lockwarden.core.extras.conflicts.accepted_releases import add_accepted_releases, audit_accepted_releases
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.gate.new_packages import select_changed
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.repairs.repair_rules import find_h1_platforms
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
+from lockwarden.core.terraform.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 
 async def audit_sides(
-    sides: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: EventCallback
+    conflicts: Sequence[ConflictedLockFile],
+    sides: Sequence[LoadedLockFile],
+    options: AuditOptions,
+    runtime: Runtime,
+    report: EventCallback,
 ) -> RunResult:
-    """Audit each side's releases, and collect the evidence about the packages that a resolution may add."""
+    """Audit each side's releases, and collect the evidence about the packages and signers that a resolution may add."""
     run = await _audit_platforms(sides, options, runtime, report)
     by_path = defaultdict(list)
     for review in run.reviews:
         by_path[review.lock_file.path].append(review)
-    collector = EvidenceCollector(create_context_loader(options, runtime))
+    finder = create_context_loader(options, runtime)
+    collector = EvidenceCollector(finder)
     reviews = await add_evidence(run.reviews, partial(_select_merged, by_path), collector, options, runtime, report)
+    reviews = add_accepted_releases(reviews, conflicts, finder)
+    reviews = await audit_accepted_releases(reviews, options, runtime, report)
     files = (replace(file, review=review) for file, review in zip(run.files, reviews, strict=True))
     return replace(run, files=tuple(files))
 

@@ -5,7 +5,6 @@ the other's hashes. Entries that the user has already edited by hand come from t
 """
 
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
@@ -18,7 +17,6 @@ from lockwarden.core.extras.conflicts.merge import MergeChoices
 from lockwarden.core.extras.conflicts.resolution import Resolution, ResolvedFile, resolve_conflict
 from lockwarden.core.review.evaluation.batch import BatchEvaluator, Evaluators
 from lockwarden.core.review.gate.content import permit_content
-from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.side_rules import RULES_DISAGREE
 from lockwarden.core.review.review import Review
 from lockwarden.core.terraform.configuration.requirements import NOTHING_REQUIRED
@@ -31,22 +29,17 @@ from lockwarden.core.terraform.lockfile.conflict_sides import (
     parse_conflict,
     parse_index_stages,
 )
-from lockwarden.core.terraform.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.terraform.lockfile.names import is_searched_name
 from lockwarden.core.terraform.lockfile.read import parse_lock_file
 from lockwarden.core.terraform.lockfile.second_reader import SecondReader
-from lockwarden.core.values import Client, ProblemCode, ProviderAddress, Version
+from lockwarden.core.values import Client, ProblemCode
 from lockwarden.core.values.errors import GitError, LockFileError, LockFileInvalidError, ToolError
-from lockwarden.core.workspace.baseline.baselines import HEAD
-from lockwarden.core.workspace.baseline.exempt_roots import SignerQuestion
-from lockwarden.core.workspace.baseline.locked_releases import list_locked_releases
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file, read_lock_file_bytes
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.core.workspace.git.listing import BASE, OURS, THEIRS
-from lockwarden.core.workspace.git.paths import resolve_parent
-from lockwarden.core.workspace.git.reviewed_tips import list_reviewed_tips
 from lockwarden.core.workspace.layout.roots import format_path_from
 from lockwarden.core.workspace.repositories import Repositories
 
@@ -149,13 +142,7 @@ def resolve_lock_file(
         conflict = replace(conflict, client=Client.TERRAFORM)
     format_path = partial(format_path_from, Path(conflict.path).parent)
     result = resolve_conflict(
-        conflict,
-        reviews,
-        choices,
-        required=required,
-        format_path=format_path,
-        evaluators=evaluators,
-        list_reviewed=partial(_list_reviewed, Path(conflict.path), finder, reviews[0].context),
+        conflict, reviews, choices, required=required, format_path=format_path, evaluators=evaluators
     )
     if result.unresolved:
         return ResolvedFile(resolution=result, after=None, review=None)
@@ -164,20 +151,6 @@ def resolve_lock_file(
     content = permit_content(after, result.unchanged, (provider.ruling for provider in result.providers))
     review = _review_result(after, result, options, finder, evaluators)
     return ResolvedFile(resolution=result, after=content, review=review)
-
-
-def _list_reviewed(
-    path: Path, finder: ContextFinder, context: ReviewContext, address: ProviderAddress, version: Version
-) -> Sequence[LockedProvider]:
-    """Return the long-lived branches' entries for a release, or none if Git cannot say."""
-    question = SignerQuestion(
-        address=address, policy=context.policy, today=context.today, lock_file=resolve_parent(path)
-    )
-    with suppress(GitError, ToolError):
-        baseline = finder.history.find_baselines(path, HEAD)[-1]
-        tips = list_reviewed_tips(baseline.repository)
-        return list_locked_releases(question, baseline, tips, finder.second_reader).get(version, ())
-    return ()
 
 
 def _review_result(

@@ -14,6 +14,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.review.changes.precedents import Precedents
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.gate.additions import report_withheld_hashes
@@ -260,7 +261,7 @@ def resolve_provider(
     *,
     ours: LockedProvider | None,
     is_open: bool,
-    is_reviewed: bool,
+    accepted: Precedents,
     allows: Callable[[Version], bool],
     other_choices: tuple[str, ...],
     reason: str,
@@ -285,7 +286,7 @@ def resolve_provider(
         problems=evaluated.problems,
         ours=ours,
         is_version_open=is_open,
-        is_reviewed=is_reviewed,
+        accepted=accepted,
         allowed_versions=frozenset(filter(allows, (candidate.entry.version for candidate in candidates))),
         other_choices=other_choices,
     )

@@ -18,6 +18,7 @@ from lockwarden.core.extras.conflicts.merge import (
     restore_platforms,
     select_version,
 )
+from lockwarden.core.review.changes.precedents import Precedents
 from lockwarden.core.review.evaluation.batch import BatchEvaluator, Evaluators
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.review.gate.model import PermittedContent, Refusal, Ruling
@@ -82,12 +83,8 @@ def resolve_conflict(
     required: ConfigurationRequirements = NOTHING_REQUIRED,
     format_path: Callable[[str], str] = str,
     evaluators: Evaluators = BatchEvaluator,
-    list_reviewed: Callable[[ProviderAddress, Version], Iterable[LockedProvider]] = lambda *_: (),
 ) -> Resolution:
-    """Resolve a conflict from the reviews of its sides. Raises InputError as `select_version` does.
-
-    `list_reviewed` returns the entries that the long-lived branches have for a release.
-    """
+    """Resolve a conflict from the reviews of its sides. Raises InputError as `select_version` does."""
     by_address: defaultdict[ProviderAddress, list[tuple[int, Candidate]]] = defaultdict(list)
     for number, (side, review) in enumerate(zip(conflict.sides, reviews, strict=True)):
         for provider in review.providers:
@@ -121,9 +118,6 @@ def resolve_conflict(
             evaluated = restore_platforms(candidates, evaluated, reviews[number], evaluator)
         rules, ours = reviews[number].context, reviews[0].lock_file.provider(address)
         is_open = is_version_open(candidates, choices, allows)
-        # A stranger who replaces a release also chooses its key, so the branch's entry must still match it.
-        reviewed = list_reviewed(address, version) if is_open else ()
-        is_reviewed = any(not rules.has_lost_zh(entry, selected.review.audit) for entry in reviewed)
         evidence = reviews[number].evidence[address]
         resolved = resolve_provider(
             candidates,
@@ -132,7 +126,7 @@ def resolve_conflict(
             evidence,
             ours=ours,
             is_open=is_open,
-            is_reviewed=is_reviewed,
+            accepted=reviews[number].accepted.get(address, Precedents()),
             allows=allows,
             other_choices=choices.list_arguments(other for other in by_address if other != address),
             reason=reason,

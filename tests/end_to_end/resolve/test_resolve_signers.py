@@ -24,6 +24,9 @@ from lockwarden.demo.world import Response
 pytestmark = pytest.mark.for_coverage
 
 KNOWN, ROTATED = "new", "newest, other key"
+EARLIER = "old, other key"
+"""It has the signer of ROTATED."""
+SANDBOX_LOCK = f"sandbox/{LOCK_FILE}"
 IGNORE = 'ignore {\ncodes = ["change-new-signer"]\nreason = "A new key for each release"\n}\n'
 
 
@@ -111,6 +114,58 @@ def test_branch_does_not_vouch_for_a_replaced_release(project: Project) -> None:
     tree = subprocess.run(["git", "mktree"], cwd=directory, input=listing, text=True, capture_output=True, check=True)
     push(project, git(directory, "commit-tree", "-m", "Upgrade", tree.stdout.strip()).strip(), "main")
     resolve(project, expected=1)
+
+
+def merge_beside_another_root(project: Project, files: dict[str, str]) -> None:
+    """Both sides have added the provider since they left main, which also has `files`."""
+    project.publish(EARLIER, KNOWN, ROTATED)
+    sides = [{LOCK_FILE: project.render(name)} for name in (KNOWN, ROTATED)]
+    start_merge(project, base={LOCK_FILE: "", **files}, ours=sides[0], theirs=sides[1])
+    push(project, "ours~", "main")
+
+
+def test_another_root_of_the_long_lived_branch_vouches_for_the_key(project: Project) -> None:
+    merge_beside_another_root(project, {SANDBOX_LOCK: project.render(EARLIER)})
+    resolve(project, expected=0)
+    assert project.lock_file.read_text() == project.render(ROTATED)
+
+
+def test_another_root_that_only_the_merge_brings_does_not_vouch(project: Project) -> None:
+    project.publish(EARLIER, KNOWN, ROTATED)
+    theirs = {LOCK_FILE: project.render(ROTATED), SANDBOX_LOCK: project.render(EARLIER)}
+    start_merge(project, base={LOCK_FILE: ""}, ours={LOCK_FILE: project.render(KNOWN)}, theirs=theirs)
+    push(project, "ours", "main")
+    assert list_codes(resolve(project, expected=1)) == ["fix-refused"]
+
+
+@pytest.mark.parametrize("flaw", ["replaced", "exempt"])
+def test_another_root_that_check_would_not_trust_does_not_vouch(project: Project, flaw: str) -> None:
+    locked = project.render(EARLIER)
+    files = {
+        "replaced": {SANDBOX_LOCK: re.sub(r"zh:\w+", f"zh:{'f' * 64}", locked, count=1)},
+        "exempt": {SANDBOX_LOCK: locked, POLICY: IGNORE.replace("reason", 'paths = ["sandbox"]\nreason')},
+    }
+    merge_beside_another_root(project, files[flaw])
+    assert list_codes(resolve(project, expected=1)) == ["fix-refused"]
+
+
+def test_failed_request_for_another_roots_release_is_no_finding(project: Project) -> None:
+    merge_beside_another_root(project, {SANDBOX_LOCK: project.render(EARLIER)})
+    publish_without_files(project, [EARLIER, KNOWN, ROTATED], [EARLIER], status=503)
+    assert list_codes(resolve(project, expected=3)) == ["fix-incomplete"]
+
+
+@pytest.mark.parametrize(
+    ("base", "is_withdrawn", "expected"), [(EARLIER, True, 0), ("old", True, 1), (EARLIER, False, 1)]
+)
+def test_merge_base_vouches_only_in_place_of_a_withdrawn_release(
+    project: Project, base: str, is_withdrawn: bool, expected: int
+) -> None:
+    project.publish(base, ROTATED, *([] if is_withdrawn else [KNOWN]))
+    files = [{LOCK_FILE: project.render(name)} for name in (base, KNOWN, ROTATED)]
+    start_merge(project, base=files[0], ours=files[1], theirs=files[2])
+    push(project, "ours", "main")
+    resolve(project, expected=expected)
 
 
 def test_failed_request_does_not_hide_the_new_signer(project: Project) -> None:
