@@ -24,8 +24,9 @@ from benchmarks.roots import LOCK_FILE
 from benchmarks.terminal import FINISHED, FREEZE
 from lockwarden.cli.interactive.review_setup import ReviewRun
 from lockwarden.cli.shared.process_tuning import tune_gc
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.settings.options import AuditOptions, PlatformChoice  # A baseline lacks `release_plans`.
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.settings.user_settings import UserSettings
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.authentication.evidence.events import AuditFinished, AuditPlanned, ProviderAudited

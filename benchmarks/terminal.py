@@ -5,6 +5,7 @@ import pty
 import select
 import signal
 import struct
+import sys
 import termios
 import time
 from collections.abc import Iterator, Mapping, Sequence
@@ -99,7 +100,17 @@ def measure_unattended_run(python: Path, file: Path, *, environ: Mapping[str, st
 def _open_large_review(python: Path, file: Path, log: Path, environ: Mapping[str, str]) -> AbstractContextManager[int]:
     log.write_bytes(b"")  # It may have the lines of an earlier run.
     command = [str(python), "-m", "benchmarks.large_review", str(file), str(log)]
-    return open_terminal(command, Path(__file__).resolve().parent.parent, environ)
+    return open_terminal(command, find_checkout(python), environ)
+
+
+def find_checkout(python: Path) -> Path:
+    """The simulated audit imports internal modules, so a baseline has to run the copy of its own release."""
+    is_this_release = python.parent == Path(sys.executable).parent
+    start = Path(__file__).resolve() if is_this_release else python
+    for directory in start.parents:
+        if (directory / "benchmarks" / "large_review.py").is_file():
+            return directory
+    raise RunError("the scenario `tui` needs a baseline that is installed inside a checkout of its release")
 
 
 def _read_log(log: Path) -> Iterator[tuple[str, float]]:

@@ -1,9 +1,15 @@
 """The comparison of the benchmarks with an earlier release."""
 
-from benchmarks.processes import LOCKWARDEN, Usage
+import sys
+from pathlib import Path
+
+import pytest
+
+from benchmarks.processes import LOCKWARDEN, RunError, Usage
 from benchmarks.runner import Runner
 from benchmarks.scenarios import QUICK_SCENARIOS, SCENARIOS
 from benchmarks.table import Row, format_table
+from benchmarks.terminal import find_checkout
 
 BASELINE = "/old/bin/lockwarden"
 
@@ -23,6 +29,17 @@ def test_releases_take_turns_and_peers_run_once_per_round(tmp_path) -> None:
     runs = runner.measure({"lockwarden": lambda: run(runner.program), "tofu": lambda: run("tofu")})
     assert order == [LOCKWARDEN, BASELINE, "tofu", BASELINE, LOCKWARDEN, "tofu"]
     assert [(usage.seconds, usage.baseline.seconds) for usage in runs["lockwarden"]] == [(1, 2), (5, 4)]
+
+
+def test_each_release_runs_its_own_simulated_audit(tmp_path) -> None:
+    assert find_checkout(Path(sys.executable)) == Path(__file__).resolve().parents[3]
+
+    baseline = tmp_path / "build" / "venv" / "bin" / "python"
+    with pytest.raises(RunError):
+        find_checkout(baseline)
+    (tmp_path / "benchmarks").mkdir()
+    (tmp_path / "benchmarks" / "large_review.py").touch()
+    assert find_checkout(baseline) == tmp_path
 
 
 def test_change_is_the_median_of_each_rounds_ratio() -> None:
