@@ -19,17 +19,12 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.repairs.repair_rules import find_h1_platforms
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
-from lockwarden.core.terraform.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 
 async def audit_sides(
-    conflicts: Sequence[ConflictedLockFile],
-    sides: Sequence[LoadedLockFile],
-    options: AuditOptions,
-    runtime: Runtime,
-    report: EventCallback,
+    sides: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: EventCallback
 ) -> RunResult:
     """Audit each side's releases, and collect the evidence about the packages and signers that a resolution may add."""
     run = await _audit_platforms(sides, options, runtime, report)
@@ -39,7 +34,7 @@ async def audit_sides(
     finder = create_context_loader(options, runtime)
     collector = EvidenceCollector(finder)
     reviews = await add_evidence(run.reviews, partial(_select_merged, by_path), collector, options, runtime, report)
-    reviews = add_accepted_releases(reviews, conflicts, finder)
+    reviews = add_accepted_releases(reviews, finder)
     reviews = await audit_accepted_releases(reviews, options, runtime, report)
     files = (replace(file, review=review) for file, review in zip(run.files, reviews, strict=True))
     return replace(run, files=tuple(files))

@@ -52,7 +52,7 @@ class ConflictFilesOnDisk:
         loaded = load_conflict_sides(conflict, self._finder)
         check_hash_limit(loaded)
         options = apply_session_choice(self._options, self._runtime, sources, platforms)
-        result = await audit_sides([conflict], loaded, options, self._runtime, ignore_event)
+        result = await audit_sides(loaded, options, self._runtime, ignore_event)
         return tuple(file.review for file in result.files if file.review is not None)
 
     def resolve(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: MergeChoices) -> ResolvedFile:

@@ -224,10 +224,11 @@ def _audit_sides(
 ) -> RunResult:
     """Review both sides of every conflict, auditing each release once."""
     finder = create_context_loader(options, runtime, reads=SharedReads())
-    conflicts = [file.conflict for file in files if file.conflict is not None]
-    loaded = [side for conflict in conflicts for side in load_conflict_sides(conflict, finder)]
+    loaded = [
+        side for file in files if file.conflict is not None for side in load_conflict_sides(file.conflict, finder)
+    ]
     check_hash_limit(loaded)
-    return run_step(lambda running: audit_sides(conflicts, loaded, options, running, running.report), runtime)
+    return run_step(lambda running: audit_sides(loaded, options, running, running.report), runtime)
 
 
 def _list_side_names(conflict: ConflictedLockFile) -> list[str]:

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.changes.precedents import Precedents
 from lockwarden.core.review.checks.accepted_signers import judge_signer
 from lockwarden.core.review.gate.hints import suggest_merging_new_signer
@@ -35,13 +35,23 @@ def find_signer_doubts(
     if rules.side_rules is not None:
         rules = rules.with_rules(rules.side_rules.after)
 
+    def judge(side: ProviderReview, further: Precedents) -> Change | None:
+        audits = tuple(filter(None, (side.audit, *further.audits)))
+        return judge_signer(new, replace(further, own=side.entry, audits=audits), rules)
+
     for side in discarded:
-        audits = tuple(filter(None, (side.audit, *accepted.audits)))
-        change = judge_signer(new, replace(accepted, own=side.entry, audits=audits), rules)
-        if change is None:
+        # 1. The discarded release alone decides whether there is a doubt.
+        change = judge(side, Precedents())
+        if change is None or not (_is_rejection(change) or change.kind is ChangeKind.SIGNER_UNCHECKED):
             continue
-        if change.kind is ChangeKind.NEW_SIGNER and change.severity is Severity.ERROR:
+
+        # 2. Only a release that vouches for the signer lifts it. A failed request does not, even behind a mirror.
+        change = judge(side, accepted)
+        if change is not None and _is_rejection(change):
             yield RefusalKind.SIGNER, change.message
-        # A failed request must not hide a new signer.
-        if change.kind is ChangeKind.SIGNER_UNCHECKED:
+        if change is not None and change.kind in {ChangeKind.SIGNER_UNCHECKED, ChangeKind.SIGNER_UNKNOWN}:
             yield RefusalKind.INCOMPLETE, change.message
+
+
+def _is_rejection(change: Change) -> bool:
+    return change.kind is ChangeKind.NEW_SIGNER and change.severity is Severity.ERROR

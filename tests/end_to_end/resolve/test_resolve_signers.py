@@ -4,8 +4,8 @@ import re
 import subprocess
 
 import pytest
-from builders.versioned_releases import LOCK_FILE
-from end_to_end.support.mirrors.mirror_settings import TRUSTED_MIRROR
+from builders.versioned_releases import LOCK_FILE, make_key, make_release, render_configuration
+from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, TRUSTED_MIRROR, configure
 from end_to_end.support.registries.incidents import POLICY, pin, publish_without_files
 from end_to_end.support.repositories.fix_project import (
     MIRROR_URL,
@@ -16,7 +16,7 @@ from end_to_end.support.repositories.fix_project import (
     require_widget,
 )
 from end_to_end.support.repositories.project_merges import start_merge
-from fakes.git_commands import git
+from fakes.git_commands import git, prepare_repository
 from servers.https import make_world_handler
 
 from lockwarden.demo.world import Response
@@ -158,7 +158,7 @@ def test_failed_request_for_another_roots_release_is_no_finding(project: Project
 @pytest.mark.parametrize(
     ("base", "is_withdrawn", "expected"), [(EARLIER, True, 0), ("old", True, 1), (EARLIER, False, 1)]
 )
-def test_merge_base_vouches_only_in_place_of_a_withdrawn_release(
+def test_earlier_release_vouches_only_in_place_of_a_withdrawn_one(
     project: Project, base: str, is_withdrawn: bool, expected: int
 ) -> None:
     project.publish(base, ROTATED, *([] if is_withdrawn else [KNOWN]))
@@ -166,6 +166,64 @@ def test_merge_base_vouches_only_in_place_of_a_withdrawn_release(
     start_merge(project, base=files[0], ours=files[1], theirs=files[2])
     push(project, "ours", "main")
     resolve(project, expected=expected)
+
+
+def commit_releases(project: Project, branch: str, *names: str) -> None:
+    prepare_repository(project.directory)
+    git(project.directory, "checkout", "-B", branch)
+    for name in names:
+        project.write({LOCK_FILE: project.render(name)})
+        project.commit()
+
+
+def test_picked_commits_parent_does_not_stand_in(project: Project) -> None:
+    project.publish(EARLIER, ROTATED)
+    commit_releases(project, "main", KNOWN)
+    commit_releases(project, "topic", EARLIER, ROTATED)
+    git(project.directory, "checkout", "main")
+    with pytest.raises(subprocess.CalledProcessError):
+        git(project.directory, "cherry-pick", "topic")
+    assert list_codes(resolve(project, expected=1)) == ["fix-refused"]
+
+
+def test_going_back_to_a_release_that_main_has_locked_needs_no_decision(project: Project) -> None:
+    project.publish("old", ROTATED)
+    commit_releases(project, "main", "old", ROTATED)
+    commit_releases(project, "topic", "old")
+    git(project.directory, "checkout", "main")
+    project.write({LOCK_FILE: re.sub(r' *"h1:.*\n', "", project.render(ROTATED), count=1)})
+    project.commit()
+    with pytest.raises(subprocess.CalledProcessError):
+        git(project.directory, "merge", "topic")
+    resolve(project, expected=0)
+    assert project.lock_file.read_text() == project.render("old")
+
+
+@pytest.mark.parametrize(("winner", "is_mains"), [("newest", False), (ROTATED, True)])
+def test_release_that_cannot_matter_is_not_requested(project: Project, winner: str, is_mains: bool) -> None:
+    sides = [{LOCK_FILE: project.render(name)} for name in (KNOWN, winner)]
+    start_merge(project, base={LOCK_FILE: project.render("old")}, ours=sides[0], theirs=sides[1])
+    push(project, "theirs" if is_mains else "ours~", "main")
+    project.publish("old", KNOWN, winner)
+    resolve(project, expected=0)
+    assert project.server.journal.requests
+    assert not [request for request in project.server.journal.requests if "1.0.0" in request.path]
+
+
+def test_failed_request_behind_a_mirror_does_not_vouch(project: Project, key_maker) -> None:
+    # Behind a mirror, only a well-known name is sent to its registry.
+    name, key, other = "datadog/datadog", make_key(key_maker, "publisher"), make_key(key_maker, "stranger")
+    project.releases = {
+        label: make_release(key_maker, signer, f"registry.terraform.io/{name}", version)
+        for label, signer, version in ((EARLIER, key, "1.0.0"), (KNOWN, key, "1.1.0"), (ROTATED, other, "2.0.0"))
+    }
+    files = {SANDBOX_LOCK: project.render(EARLIER), "main.tf": render_configuration({name: ""})}
+    merge_beside_another_root(project, files)
+    world, old = project.publish(*project.releases, mirrored=project.releases), project.releases[EARLIER]
+    outage = world.with_responses(old.host, {old.signature_path: Response.from_status(503)})
+    project.server.serve(make_world_handler(outage))
+    configure(project, NETWORK_MIRROR)
+    assert "fix-incomplete" in list_codes(resolve(project, expected=3))
 
 
 def test_failed_request_does_not_hide_the_new_signer(project: Project) -> None:
