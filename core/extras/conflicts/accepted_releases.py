@@ -58,7 +58,10 @@ def add_accepted_releases(reviews: Sequence[Review], finder: ContextFinder) -> l
 def _search_reviewed_tips(
     entry: LockedProvider, discarded: LockedProvider, review: Review, finder: ContextFinder
 ) -> Precedents:
-    """Only the long-lived branches count. In a rebase, even Git's merge base is a commit that nobody has reviewed."""
+    """Return the releases that branches such as `origin/main` lock now or have locked before.
+
+    The conflict's common ancestor is not used. In a rebase, it is a commit of the topic branch, and has had no review.
+    """
     path, context = Path(review.lock_file.path), review.context
     baseline = finder.history.find_baselines(path, HEAD)[-1]
     tips = list_reviewed_tips(baseline.repository)

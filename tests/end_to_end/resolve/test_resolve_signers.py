@@ -8,6 +8,7 @@ from builders.versioned_releases import LOCK_FILE, make_key, make_release, rende
 from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, TRUSTED_MIRROR, configure
 from end_to_end.support.registries.incidents import POLICY, pin, publish_without_files
 from end_to_end.support.repositories.fix_project import (
+    ADDRESS,
     MIRROR_URL,
     Project,
     drop_zh,
@@ -210,7 +211,26 @@ def test_release_that_cannot_matter_is_not_requested(project: Project, winner: s
     assert not [request for request in project.server.journal.requests if "1.0.0" in request.path]
 
 
-def test_failed_request_behind_a_mirror_does_not_vouch(project: Project, key_maker) -> None:
+def test_branch_that_lags_behind_does_not_bring_back_a_retired_key(project: Project, key_maker) -> None:
+    retired, current = make_key(key_maker, "retired"), make_key(key_maker, "current")
+    signers = {"1.0.0": retired, "1.1.0": current, "1.2.0": current, "1.3.0": retired}
+    project.releases = {version: make_release(key_maker, key, ADDRESS, version) for version, key in signers.items()}
+    project.publish("1.0.0", "1.1.0", "1.3.0")
+    # Both branches have the withdrawn 1.2.0, but only main has had the rotation in 1.1.0.
+    commit_releases(project, "develop", "1.0.0", "1.2.0")
+    git(project.directory, "checkout", "--detach", "develop~")
+    commit_releases(project, "main", "1.1.0", "1.2.0")
+    git(project.directory, "checkout", "--detach", "develop~")
+    commit_releases(project, "topic", "1.3.0")
+    push(project, "develop", "develop")
+    push(project, "main", "main")
+    with pytest.raises(subprocess.CalledProcessError):
+        git(project.directory, "merge", "main")
+    assert list_codes(resolve(project, expected=1)) == ["fix-refused"]
+
+
+def merge_behind_a_mirror(project: Project, key_maker, *, failing: str) -> None:
+    """The registry does not serve the signature of the release `failing`."""
     # Behind a mirror, only a well-known name is sent to its registry.
     name, key, other = "datadog/datadog", make_key(key_maker, "publisher"), make_key(key_maker, "stranger")
     project.releases = {
@@ -219,11 +239,28 @@ def test_failed_request_behind_a_mirror_does_not_vouch(project: Project, key_mak
     }
     files = {SANDBOX_LOCK: project.render(EARLIER), "main.tf": render_configuration({name: ""})}
     merge_beside_another_root(project, files)
-    world, old = project.publish(*project.releases, mirrored=project.releases), project.releases[EARLIER]
-    outage = world.with_responses(old.host, {old.signature_path: Response.from_status(503)})
+    world, release = project.publish(*project.releases, mirrored=project.releases), project.releases[failing]
+    outage = world.with_responses(release.host, {release.signature_path: Response.from_status(503)})
     project.server.serve(make_world_handler(outage))
     configure(project, NETWORK_MIRROR)
-    assert "fix-incomplete" in list_codes(resolve(project, expected=3))
+
+
+def test_failed_request_behind_a_mirror_does_not_vouch(project: Project, key_maker) -> None:
+    merge_behind_a_mirror(project, key_maker, failing=EARLIER)
+    conflict, output = project.lock_file.read_text(), resolve(project, expected=3)
+    assert "fix-incomplete" in list_codes(output)
+    for command, release in zip(list_commands(output, "resolve"), (KNOWN, ROTATED), strict=True):
+        project.lock_file.write_text(conflict)
+        project.run(*command)
+        assert project.lock_file.read_text() == project.render(release)
+
+
+def test_blocked_registry_for_the_discarded_release_stops_nothing(project: Project, key_maker) -> None:
+    merge_behind_a_mirror(project, key_maker, failing=KNOWN)
+    # `init` locks no `zh` from a mirror. Once the file is staged, the sides come from its markers.
+    project.write({LOCK_FILE: drop_zh(project.lock_file.read_text())})
+    git(project.directory, "add", LOCK_FILE)
+    resolve(project, expected=0)
 
 
 def test_failed_request_does_not_hide_the_new_signer(project: Project) -> None:

@@ -90,6 +90,30 @@ def test_conflict_row_resolves_each_root_under_its_own_rules(project: Project) -
     assert "<<<<<<<" in project.read_lock("zones")
 
 
+@pytest.mark.parametrize(("on_main", "is_written"), [("old, other key", True), ("old", False)])
+def test_conflict_screen_accepts_the_signers_that_resolve_accepts(project: Project, on_main, is_written) -> None:
+    repository = open_repository(project, on_main, "new", "newest, other key")
+    for branch, release in (("theirs", "newest, other key"), ("ours", "new")):
+        repository.git("checkout", "-b", branch, "main")
+        repository.lock("billing", release)
+        project.commit()
+    with pytest.raises(CalledProcessError):
+        repository.git("merge", "theirs")
+
+    async def scenario(d: Driver) -> None:
+        await d.press("m")
+        await d.settle()
+        await d.press("w")
+        if is_written:
+            await confirm(d)
+        await d.settle()
+        assert not isinstance(d.app.screen, FileDiffScreen)
+
+    repository.open(scenario)
+    assert (project.read_lock("billing") == project.render("newest, other key")) is is_written
+    assert ("<<<<<<<" in project.read_lock("billing")) is not is_written
+
+
 def test_footer_offers_what_can_help_without_a_network(project: Project) -> None:
     repository = open_repository(project, "old", "new")
     repository.lock("network", "new")
