@@ -21,6 +21,7 @@ from signed_index import TEMPLATE, SignedIndex, signed_index
 from textual.pilot import Pilot
 
 from lockwarden.cli.interactive import demo
+from lockwarden.cli.interactive.branch_session import BranchSession
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
@@ -58,6 +59,7 @@ _REASON: Final = tuple("space" if char == " " else char for char in "withdrawn u
 _MODULES: Final[_Shots] = (("modules", (120, 36), ("M", "r", "down", "up")),)
 _STORY: Final[_Shots] = (
     ("repository", (100, 27), ()),
+    ("checklist", (100, 27), ("tab", "space")),
     ("uncommitted", (140, 34), ()),
     ("uncommitted-diff", (100, 30), ("d",)),
     ("coverage", (100, 20), ("j", "c")),
@@ -91,7 +93,7 @@ async def draw(app: LockwardenApp, path: Path, size: tuple[int, int], keys: tupl
         for key in keys:
             await pilot.press(key)
             await _wait_until_idle(app, pilot)
-            while keys[0] in {"C", "M", "s"} and not all(worker.is_finished for worker in app.workers):
+            while keys[0] in {"C", "M", "P", "s"} and not all(worker.is_finished for worker in app.workers):
                 await pilot.pause()
         # The approval preview waits for the user's identity from Git.
         while "R" in keys and not isinstance(app.screen, FileDiffScreen):
@@ -183,6 +185,21 @@ def draw_all(shots: _Shots, directory: Path, make: Callable[[], LockwardenApp]) 
         asyncio.run(draw(make(), directory / f"{name}.svg", size, keys))
 
 
+def draw_branches(story: DemoStory, path: Path) -> None:
+    """A branch has a verdict once it has been opened, so open each one. The last picture replaces the others."""
+    first = demo.prepare_story(story, latency=0.0)
+    assert first.configure_branch is not None  # noqa: S101
+    session = BranchSession(first.paths, None, first.runtime.second_reader)
+    for listed in session.queue.load().listing.branches:
+        session.queue.selected = listed.ref
+        with session.enter(listed) as (checkout, relocation):
+            options, runtime = first.configure_branch(relocation)
+            review = msgspec.structs.replace(
+                first, paths=(Path(),), options=options, runtime=runtime, checkout=checkout, is_from_list=True
+            )
+            asyncio.run(draw(build_app(review, session=session), path, (100, 12), ("P",)))
+
+
 def main() -> None:
     directory = Path(sys.argv[1]).resolve()
     directory.mkdir(parents=True, exist_ok=True)
@@ -191,6 +208,7 @@ def main() -> None:
         story = build_story(Path(scratch) / "story", now=now, search_path=os.environ.get("PATH", os.defpath))
         os.chdir(story.repository)
         draw_all(_STORY, directory, lambda: build_story_app(story))
+        draw_branches(story, directory / "branches.svg")
         for name, appearance in _APPEARANCES:
             asyncio.run(draw(build_story_app(story, appearance), directory / f"{name}.svg", (100, 26), ()))
         world = build_demo(Path(scratch) / "demo", now=now)
