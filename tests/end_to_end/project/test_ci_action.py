@@ -109,9 +109,18 @@ def test_documented_job_checks_out_the_head_commit() -> None:
     assert evaluate_expression(ref, {"github.sha": COMMIT}) == COMMIT
 
 
+def read_workflows(page: str) -> list[dict]:
+    blocks = re.findall(r"```yaml\n(on:\n.*?)```", (ROOT / "docs" / page).read_text(encoding="utf-8"), re.DOTALL)
+    return list(map(yaml.safe_load, blocks))
+
+
+def test_guide_has_one_workflow_for_pull_requests_and_then_the_scheduled_one() -> None:
+    triggers = [set(workflow[True]) for workflow in read_workflows("ci.md")]
+    assert triggers == [{"pull_request_target", "merge_group"}, {"schedule"}]
+
+
 def test_required_check_runs_again_for_a_new_base_and_has_a_name_of_its_own() -> None:
-    blocks = re.findall(r"```yaml\n(on:\n.*?)```", (ROOT / "docs" / "ci.md").read_text(encoding="utf-8"), re.DOTALL)
-    workflows = list(map(yaml.safe_load, blocks))
+    workflows = read_workflows("ci.md") + read_workflows("ci-rules.md")
     names = [name for workflow in workflows for name in workflow["jobs"]]
     assert len(set(names)) == len(names) == 3
     triggers = [workflow[True] for workflow in workflows]  # YAML 1.1 reads `on` as a boolean.
