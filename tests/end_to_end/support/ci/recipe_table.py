@@ -85,9 +85,9 @@ EXCUSED = {
         ("registries.md", "--step apply"),
         ("registries.md", "--scheduler"),
         ("registries.md", "--sample"),
-        ("review.md", "lockwarden --base refs"),
         ("terragrunt.md", "upgrade --all"),
         ("tour.md", "demo keys"),
+        ("untrusted-changes.md", "lockwarden --base refs"),
     ],
     "The reader types each command, and reads its output before the next one.": [
         ("CONTRIBUTING.md", "make docs"),
