@@ -59,6 +59,11 @@ def is_outage(code: ProblemCode | None, status: int | None) -> bool:
     return code in _NO_RESPONSE_CODES or code in _NO_ACCESS_CODES or status in _OUTAGE_STATUSES
 
 
+def is_busy(status: int | None) -> bool:
+    """Return whether the host has responded, and asks for another attempt."""
+    return status in _BUSY_STATUSES
+
+
 def is_module_outage(code: ProblemCode | None, status: int | None) -> bool:
     """HTTP 403 is often a lasting refusal of one module. HTTP 401, as for an expired token, concerns the whole host."""
     return is_outage(code, status) and status != 403

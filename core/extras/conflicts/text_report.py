@@ -80,9 +80,16 @@ def format_candidate(candidate: Candidate) -> str:
 
 
 def format_row_verdicts(rows: Iterable[HashRow]) -> str:
-    """Format the number of hashes per verdict, most severe first."""
-    counts: Mapping[Verdict, int] = Counter(row.verdict for row in rows)
-    return ", ".join(f"{GLYPHS[verdict]} {counts[verdict]} {verdict}" for verdict in Verdict if counts.get(verdict))
+    """Format the number of hashes per verdict, most severe first. An approved hash has no bad verdict."""
+    counts: Mapping[Verdict | None, int] = Counter(None if _is_approved(row) else row.verdict for row in rows)
+    parts = [f"{GLYPHS[verdict]} {counts[verdict]} {verdict}" for verdict in Verdict if counts.get(verdict)]
+    if approved := counts.get(None):
+        parts.append(f"{GLYPHS[Verdict.CONFIRMED]} {approved} approved")
+    return ", ".join(parts)
+
+
+def _is_approved(row: HashRow) -> bool:
+    return row.is_accepted and row.verdict is not Verdict.CONFIRMED
 
 
 def format_selected_version(provider: ResolvedProvider) -> str:

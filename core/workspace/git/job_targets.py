@@ -145,9 +145,8 @@ def _is_fetched_by_job(job: PullRequestJob, git: Git, tip: str) -> bool:
     fetched = list_last_fetch(git)
     if (tip, job.target) in fetched:
         return True
-    # If a step has fetched since, the list no longer shows what the system has fetched.
-    is_systems_fetch = (job.head_commit, "") in fetched
-    return job.target_fetch is TargetFetch.WITH_HEAD and not is_systems_fetch
+    # Only a new clone has never fetched. A step's fetch replaces the list, and hides what the system has fetched.
+    return job.target_fetch is TargetFetch.WITH_HEAD and not fetched
 
 
 def _contains(git: Git, tip: str, commit: str) -> bool:

@@ -172,6 +172,7 @@ def _read_gitlab(environ: Mapping[str, str]) -> PullRequestJob | None:
         target_url=environ.get("CI_MERGE_REQUEST_PROJECT_URL", ""), setting="run the pipeline in the parent project"
     )
     commit = _keep_id(environ.get("CI_COMMIT_SHA", ""))
+    fetches_every_branch = environ.get("GIT_DEPTH") == "0"
     return PullRequestJob(
         target=target,
         fork=fork if runs_in_fork else None,
@@ -181,7 +182,7 @@ def _read_gitlab(environ: Mapping[str, str]) -> PullRequestJob | None:
         # Only a merged results pipeline or a merge train has this variable.
         target_commit=_keep_id(environ.get("CI_MERGE_REQUEST_TARGET_BRANCH_SHA", "")),
         known_commit=_keep_id(environ.get("CI_MERGE_REQUEST_DIFF_BASE_SHA", "")),
-        target_fetch=TargetFetch.WITH_HEAD,
+        target_fetch=TargetFetch.BY_SYSTEM if fetches_every_branch else TargetFetch.WITH_HEAD,
         setting="set the variable `GIT_DEPTH: 0`",
     )
 

@@ -249,7 +249,17 @@ class TestReusedClone:
 
         work.git("fetch", "origin", pipeline, "+refs/heads/*:refs/remotes/origin/*")
         assert choose(work, **variables).revision == MAIN
+
+    def test_gitlab_step_that_fetches_another_branch_does_not_vouch_for_the_target(self, home, server):
+        work = clone(home, server, "--branch=topic")
+        variables = job_variables("GitLab", work)
         work.git("fetch", "origin", "topic")
+        missing = choose(work, **variables)
+        assert is_missing(missing)
+        assert is_missing(choose(work, **variables, GIT_DEPTH="50"))
+        assert choose(work, **variables, GIT_DEPTH="0").revision == MAIN
+
+        follow(work, missing)
         assert choose(work, **variables).revision == MAIN
 
 

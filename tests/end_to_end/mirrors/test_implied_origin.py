@@ -650,6 +650,31 @@ class TestPatches:
             del patched.mirrored[OLD]
         assert "approved-build-missing" in list_codes(patched.run("upgrade", "--all").out)
 
+    @pytest.mark.parametrize("is_ours", [True, False])
+    @pytest.mark.parametrize("has_successor", [True, False])
+    def test_resolve_drops_a_patch_only_for_a_named_version(self, patched, is_ours, has_successor):
+        if has_successor:
+            patched.build(LINUX, NEW)
+            patched.approve(LINUX, version=NEW)
+            patched.project.commit()
+        old = patched.project.lock_file.read_text()
+        patched.lock(version=NEW)
+        new = patched.project.lock_file.read_text()
+        ours, theirs = (old, new) if is_ours else (new, old)
+        conflict = f"<<<<<<< ours\n{ours}=======\n{theirs}>>>>>>> theirs\n"
+        patched.project.lock_file.write_text(conflict)
+
+        report = patched.run("resolve", "--write", expected=0 if has_successor else 1).out
+        assert "unexplained" not in report
+        if not has_successor:
+            assert patched.project.lock_file.read_text() == conflict
+            keep, leave = list_commands(report, "resolve")
+            patched.run(*keep)
+            assert patched.mirrored[OLD][LINUX].h1 in patched.list_locked("h1")
+            patched.project.lock_file.write_text(conflict)
+            patched.run(*leave)
+        assert patched.list_locked("h1") == {package.h1 for package in patched.mirrored[NEW].values()}
+
     def test_approved_successor_needs_no_registry(self, patched):
         successor = patched.build(LINUX, NEW)
         patched.approve(LINUX, version=NEW)

@@ -50,6 +50,14 @@ def test_declaration_that_an_earlier_merge_removed(team, later_call, expected):
     assert check(team) == expected
 
 
+@pytest.mark.parametrize(("status", "expected"), [(403, WARNS), (503, INCOMPLETE)])
+def test_busy_host_is_no_excuse(team, status, expected):
+    commit(team, {"dev/versions.tf": require_widget()}, {"dev/versions.tf": "# Nothing\n"})
+    prune(team)
+    team.down_status = status
+    assert check(team) == expected
+
+
 def test_declaration_on_a_side_branch_or_in_the_change_does_not_count(team):
     there_and_back = {"dev/versions.tf": require_widget()}, {"dev/versions.tf": "# Nothing\n"}
     team.commit()

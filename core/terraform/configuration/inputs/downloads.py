@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from enum import Enum, auto
 from fnmatch import fnmatchcase
+from http import HTTPStatus
 from pathlib import Path
 from typing import Final
 
@@ -17,6 +18,7 @@ from lockwarden.core.terraform.configuration.parsing.files import (
 )
 from lockwarden.core.terraform.configuration.parsing.syntax import Body, UnreadableProblem
 from lockwarden.core.values import Client
+from lockwarden.core.values.causes import is_busy
 from lockwarden.core.values.urls.source_redaction import redact_committed_source
 
 type PackageFiles = Mapping[str, bytes | None]
@@ -69,6 +71,12 @@ class CallFailure(Struct, frozen=True, kw_only=True):
     is_host_down: bool = False
     is_outage: bool = False
     """Whether the host was unavailable or rejected the login. HTTP 403 is an outage only as a rate limit."""
+
+    @property
+    def is_host_busy(self) -> bool:
+        """Whether the response was a server error or a rate limit, so that a later run can read the module."""
+        is_rate_limit = self.is_outage and self.status == HTTPStatus.FORBIDDEN
+        return is_rate_limit or is_busy(self.status)
 
 
 class MountedFiles:

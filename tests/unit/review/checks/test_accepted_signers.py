@@ -210,7 +210,11 @@ UNKNOWN = ChangeKind.SIGNER_UNKNOWN, Severity.WARNING
         (UNSIGNED, precedents(release("1.0.0", OURS)), (ChangeKind.PROTECTION_REMOVED, Severity.ERROR)),
         (THEIRS, precedents(BLOCKED), UNKNOWN),
         (UNSIGNED, precedents(BLOCKED), UNKNOWN),
-        (THEIRS, precedents(release("1.1.0", OURS), [BLOCKED]), UNKNOWN),
+        (THEIRS, precedents(BLOCKED, [release("0.9.0", OURS)]), UNKNOWN),
+        (THEIRS, precedents(None, [BLOCKED]), UNKNOWN),
+        (OURS, precedents(release("1.1.0", OURS), [BLOCKED]), None),
+        (THEIRS, precedents(release("1.1.0", OURS), [BLOCKED]), UNCHECKED),
+        (THEIRS, precedents(None, [release("1.1.0", OURS), BLOCKED]), UNCHECKED),
     ],
 )
 def test_mirror_hides_no_signer_and_its_blocked_registry_stops_nothing(new, known, expected) -> None:
