@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from datetime import date
 from functools import partial
 from pathlib import Path
+from typing import Final
 
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.interruption import report_written_paths
@@ -27,6 +28,11 @@ from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.text.amounts import format_count
 from lockwarden.core.workspace.discovery.lock_files import load_lock_files
 from lockwarden.core.workspace.layout.recursion import should_recurse
+
+_NEEDS_PUBLISHED_PACKAGE: Final = (
+    "if the origin registry could not be reached, try again on a machine that reaches it. If its release is broken, "
+    "build on another version"
+)
 
 
 def run_approve(release: str, archives: Sequence[str], *, reason: str, until: date | None) -> int:
@@ -57,7 +63,7 @@ def run_approve(release: str, archives: Sequence[str], *, reason: str, until: da
         if archive.package.status is MirrorStatus.UNCHECKED:
             print_diagnostic(
                 f"nothing was approved, because {archive.path} could not be compared: {archive.package.detail}",
-                hint=archive.package.hint or "try again on a machine that reaches the origin registry",
+                hint=archive.package.hint or _NEEDS_PUBLISHED_PACKAGE,
             )
             return int(ExitCode.INCOMPLETE)
 

@@ -49,8 +49,8 @@ def add_review_defaults(raw: RawOptions, paths: Sequence[str]) -> RawOptions:
 
 
 def add_known_modules(raw: RawOptions) -> RawOptions:
-    """Make the TUI read a branch's remote modules from the hosts that its base uses, as `check` does."""
-    if not _may_read_modules(raw):
+    """Make the TUI or a job's hook read remote modules from the hosts that the base uses, as `check` does."""
+    if not _may_read_modules(raw) or raw.with_modules is not None:
         return raw
     return replace(raw, default_modules=ModulePlan(downloads=Downloads.KNOWN, is_unasked=True))
 

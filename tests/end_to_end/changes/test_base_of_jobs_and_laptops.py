@@ -77,6 +77,18 @@ def test_partial_clone_is_incomplete_until_it_has_the_base(team: Team, tmp_path:
     check(team, clone, expected=1)
 
 
+@pytest.mark.parametrize(
+    ("clone_options", "hook_options", "expected"),
+    [((), (), 1), ((), ("--no-base",), 0), (("--filter=blob:none",), (), 0)],
+    ids=["complete", "--no-base", "partial"],
+)
+def test_hook_in_a_job_can_do_without_the_target(team, tmp_path, clone_options, hook_options, expected):
+    clone = clone_change(team, tmp_path / "job", *clone_options)
+    arguments = ("--names-follow", "--base", "HEAD", *hook_options, "--", "dev/.terraform.lock.hcl")
+    result = check(team, clone, *arguments, expected=expected, PRE_COMMIT="1", **describe_job(team, clone))
+    assert ("no change was compared" in result.out) is bool(clone_options)
+
+
 def test_job_compares_a_checkout_below_its_workspace_but_no_archive(team: Team, tmp_path: Path) -> None:
     workspace = tmp_path / "workspace"
     clone = clone_change(team, workspace / "infra")

@@ -626,6 +626,37 @@ class TestLaggingMirror:
             assert (f"would fail on {DARWIN}" in report.out) is had_platform
 
 
+class TestConflictWithUnlistedVersion:
+    def write_conflict(self, office, ours, theirs):
+        sides = []
+        for version in (ours, theirs):
+            office.lock(version=version)
+            sides.append(office.project.lock_file.read_text())
+        office.project.lock_file.write_text(f"<<<<<<< ours\n{sides[0]}=======\n{sides[1]}>>>>>>> theirs\n")
+
+    def test_only_a_person_takes_it_from_the_other_side(self, office):
+        office.project.commit()
+        del office.releases[NEW]
+        self.write_conflict(office, OLD, NEW)
+        _, take = list_commands(office.run("resolve", "--write", expected=1).out, "resolve")
+        assert "<<<<<<<" in office.project.lock_file.read_text()
+        office.run(*take)
+        assert office.list_locked("h1") == {package.h1 for package in office.mirrored[NEW].values()}
+
+    @pytest.mark.parametrize("excuse", ["ours", "approved", "blocked registry"])
+    def test_honest_merge_needs_no_option(self, office, excuse):
+        del office.releases[NEW]
+        if excuse == "approved":
+            office.approve(LINUX, version=NEW)
+            office.approve(DARWIN, version=NEW)
+        if excuse == "blocked registry":
+            office.failing = ""
+        office.project.commit()
+        self.write_conflict(office, *((NEW, OLD) if excuse == "ours" else (OLD, NEW)))
+        office.run("resolve", "--write")
+        assert office.list_locked("h1") == {package.h1 for package in office.mirrored[NEW].values()}
+
+
 class TestPatches:
     @pytest.fixture
     def patched(self, office):

@@ -169,6 +169,23 @@ def test_removal_beside_an_unreadable_module(team, declaration, version, options
     assert "401" in result.out
 
 
+@pytest.mark.parametrize(("new_release", "expected"), [("", 0), (require_widget(), 1)], ids=["unused", "required"])
+def test_hook_in_a_job_reads_the_module_whose_upgrade_drops_an_entry(team, new_release, expected):
+    team.publish("vpc", "1.0.0", require_widget())
+    team.publish("vpc", "2.0.0", new_release)
+    team.write({"dev/main.tf": registry_call("vpc"), "dev/.terraform.lock.hcl": HEADER + ENTRY})
+    team.commit()
+    team.git("update-ref", "refs/remotes/origin/main", "HEAD")
+    team.git("checkout", "-b", "bump")
+    team.root("dev", registry_call("vpc", "2.0.0"))
+    team.commit()
+
+    job = {"CI": "true", "GITHUB_BASE_REF": "main"}
+    hook = ("--names-follow", "--base", "HEAD", "--", "dev/main.tf", "dev/.terraform.lock.hcl")
+    assert team.lockwarden.run("check", folder=team.top, **job).code == expected
+    assert team.lockwarden.run("check", *hook, folder=team.top, PRE_COMMIT="1", **job).code == expected
+
+
 class TestBranchThatIsBehind:
     @pytest.fixture
     def behind(self, team):

@@ -1,11 +1,13 @@
 """The TUI reviews a branch without writing, and lists the branches with the verdicts of those that were opened."""
 
+import errno
 from contextlib import contextmanager
 from unittest.mock import patch
 
 import pytest
 from end_to_end.support.repositories.bot_branches import push_branch, start_team, take_snapshot
 from end_to_end.support.repositories.fix_project import PLANTED_H1
+from end_to_end.support.tui.hint_following import confirm
 from fakes.driver import drive
 
 from lockwarden.tui.app import LockwardenApp
@@ -88,6 +90,42 @@ def test_a_verdict_covers_the_whole_branch_and_lasts_until_a_tip_moves(team):
     with play(in_checkout, in_planted, in_honest, back_in_checkout):
         team.project.lockwarden.run(folder=team.project.directory / "dev", expected=0)
     assert team.project.lockwarden.leftovers() == []
+
+
+@pytest.mark.parametrize(
+    ("is_planted_here", "branch", "expected"),
+    [(True, "origin/honest", 1), (False, "planted", 1), (False, "origin/honest", 0)],
+)
+def test_quitting_in_a_branch_keeps_the_checkouts_failure(team, is_planted_here, branch, expected):
+    if is_planted_here:
+        team.lock("dev", "old", PLANTED_H1)
+
+    async def in_checkout(driver):
+        await driver.press("P")
+        await open_row(driver, branch)
+
+    async def in_branch(driver):
+        await driver.press("q")
+
+    with play(in_checkout, in_branch):
+        result = team.run(expected=expected)
+    assert ("In your checkout" in result.out) is is_planted_here
+
+
+def test_full_disk_while_a_branch_opens_does_not_hide_an_earlier_write(team):
+    team.lock("dev", "old", PLANTED_H1)
+
+    async def in_checkout(driver):
+        await driver.press("f")
+        await confirm(driver)
+        await driver.press("P")
+        await open_row(driver, "origin/honest")
+
+    full_disk = OSError(errno.ENOSPC, "No space left on device")
+    with play(in_checkout), patch("lockwarden.cli.shared.branch_checkout.check_out_branch", side_effect=full_disk):
+        result = team.run(expected=2)
+    assert PLANTED_H1 not in team.project.read_lock("dev")
+    assert "dev/.terraform.lock.hcl" in result.err
 
 
 def test_each_key_that_would_write_names_the_command_to_switch(team):

@@ -169,6 +169,27 @@ def test_later_keys_do_not_overtake_the_start_of_a_reason(mirror):
     open_review(mirror, scenario)
 
 
+def test_enter_does_not_overtake_the_box_for_only_this_build(mirror):
+    async def scenario(d):
+        await d.press("C")
+        await enter_url(d, mirror)
+        await d.press("space")
+
+        # The form remembers the box, so each round flips it.
+        for turns in range(4):
+            await d.press("a")
+            await d.fill("our own build")
+            for key in ("ctrl+o", "enter"):
+                d.hit(key)
+                for _ in range(turns):
+                    await asyncio.sleep(0)
+            await d.reach(MirrorPreviewScreen)
+            assert ("Leaves no package" in d.prose) is (turns % 2 == 0)
+            await d.press("escape")
+
+    open_review(mirror, scenario)
+
+
 def test_review_stays_open_while_a_mismatch_is_not_selected(mirror):
     mirror.lock(platforms=COMMON)
     save_in_policy(mirror)
