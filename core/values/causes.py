@@ -59,9 +59,9 @@ def is_outage(code: ProblemCode | None, status: int | None) -> bool:
     return code in _NO_RESPONSE_CODES or code in _NO_ACCESS_CODES or status in _OUTAGE_STATUSES
 
 
-def is_busy(status: int | None) -> bool:
-    """Return whether the host has responded, and asks for another attempt."""
-    return status in _BUSY_STATUSES
+def is_temporary(code: ProblemCode | None, status: int | None) -> bool:
+    """Return whether a host did not respond, or responded that it is down or busy."""
+    return code in _NO_RESPONSE_CODES or status in _BUSY_STATUSES
 
 
 def is_module_outage(code: ProblemCode | None, status: int | None) -> bool:
@@ -108,7 +108,7 @@ class Cause(Struct, frozen=True, kw_only=True):
     @property
     def is_temporary(self) -> bool:
         """Whether the host did not respond, or responded that it is down or busy."""
-        return self.code in _NO_RESPONSE_CODES or self.status in _BUSY_STATUSES or self.is_rate_limit
+        return is_temporary(self.code, self.status) or self.is_rate_limit
 
     @property
     def id(self) -> str:

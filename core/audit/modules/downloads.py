@@ -265,6 +265,7 @@ class _Downloader:
                 status=result.status,
                 is_host_down=result.unreachable,
                 is_outage=result.is_outage,
+                is_host_busy=result.is_temporary and not result.unreachable,
             )
         else:
             self._results.directories[call] = result

@@ -80,11 +80,7 @@ class CheckPlan(Struct, frozen=True, kw_only=True):
         if base.kind is BaseKind.HEAD:
             return self.for_checkout()
 
-        # 3. A hook in a job does without its target. Its last line says that no change was compared.
-        if base.is_optional and isinstance(error, GitError):
-            return self.for_checkout()
-
-        # 4. Any other run is incomplete, as when a partial clone lacks the base's files.
+        # 3. The result must say that the commits were not reviewed, as when a partial clone lacks the base's files.
         is_outside = isinstance(error, UnknownRevisionError) or (
             isinstance(error, GitError) and error.code == "not-a-repository"
         )

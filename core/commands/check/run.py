@@ -55,9 +55,7 @@ def run_check(
     result = weigh_change(change, plan, run)
 
     # 5. People take a job's pass for a review of its commits, so say if there was none.
-    # A hook that had no target to start with has said so already.
-    is_expected_to_compare = is_ci(runtime.environ) and (not options.is_hook or options.automatic_base is not None)
-    return replace(result, is_uncompared_job=plan.compares_no_commit and is_expected_to_compare)
+    return replace(result, is_uncompared_job=plan.compares_no_commit and is_ci(runtime.environ))
 
 
 def _evaluate_change(plan: CheckPlan, run: CheckRun) -> tuple[CheckPlan, RunResult]:

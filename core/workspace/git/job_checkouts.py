@@ -56,12 +56,12 @@ def try_resolve(git: Git, revision: str) -> str:
         return ""
 
 
-def list_last_fetch(git: Git) -> list[FetchedRef]:
-    """Return what the last `git fetch` has asked for, including what was up to date. Raises GitError."""
+def list_last_fetch(git: Git) -> list[FetchedRef] | None:
+    """Return what the last `git fetch` has asked for, even if up to date, or None if none has run. Raises GitError."""
     try:
         listing = os.fsdecode((find_git_directory(git) / "FETCH_HEAD").read_bytes())
     except OSError:
-        return []
+        return None
     fetched = []
     # A line looks like `ID<tab>not-for-merge<tab>branch 'main' of URL`. A branch's name has no spaces.
     for line in filter(None, listing.split("\n")):

@@ -21,6 +21,7 @@ from lockwarden.core.workspace.git.model import AutomaticBase, BaseKind
 from lockwarden.core.workspace.git.pull_request_jobs import Fork, PullRequestJob, TargetFetch
 from lockwarden.core.workspace.git.repository import Repository
 from lockwarden.core.workspace.git.revisions import format_branch_fetch, format_upstream_fetch, resolve_commit
+from lockwarden.core.workspace.git.topic_branches import list_missing_objects
 
 _OPERATION: Final = "find the pull request's target"
 
@@ -34,6 +35,18 @@ def find_target(job: PullRequestJob, repository: Repository) -> AutomaticBase | 
     except GitError as error:
         # A job must not pass merely because Git has failed.
         return build_missing_target(error.message, error.hint)
+
+
+def find_target_for_hook(job: PullRequestJob, repository: Repository) -> AutomaticBase | None:
+    """A hook can do without its target, so it must not choose one whose files it may be unable to read."""
+    target = find_target(job, repository)
+    if target is None or not target.revision:
+        return target
+    tip = repository.resolve_commit(target.revision)
+    if list_missing_objects(repository.git, (tip.id, repository.find_merge_base(tip).id)):
+        failure = "this partial clone lacks files of its target branch"
+        return build_missing_target(failure, _advise("git fetch --refetch --no-filter"))
+    return target
 
 
 def build_missing_target(failure: str, *remedies: str) -> AutomaticBase:
@@ -143,10 +156,10 @@ def _is_fetched_by_job(job: PullRequestJob, git: Git, tip: str) -> bool:
     if job.target_fetch is TargetFetch.BY_SYSTEM:
         return True
     fetched = list_last_fetch(git)
-    if (tip, job.target) in fetched:
-        return True
-    # Only a new clone has never fetched. A step's fetch replaces the list, and hides what the system has fetched.
-    return job.target_fetch is TargetFetch.WITH_HEAD and not fetched
+    if fetched is None:
+        return job.target_fetch is TargetFetch.WITH_HEAD  # Only a new clone has never fetched.
+    # A step's fetch replaces the list, even if it fails. What the system has fetched is then unknown.
+    return (tip, job.target) in fetched
 
 
 def _contains(git: Git, tip: str, commit: str) -> bool:

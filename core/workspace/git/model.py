@@ -150,8 +150,6 @@ class AutomaticBase(Struct, frozen=True, kw_only=True):
     """The absolute paths that the commits since the merge base add, edit or delete."""
     applies_rules: bool = False
     """Whether the base's policy and approvals apply, as well as those on disk."""
-    is_optional: bool = False
-    """Whether the run may go on without this base if Git cannot read it, as a hook in a job does."""
     failure: str = ""
     """Why `revision` is empty."""
     remedy: str = ""

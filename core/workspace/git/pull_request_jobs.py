@@ -172,7 +172,8 @@ def _read_gitlab(environ: Mapping[str, str]) -> PullRequestJob | None:
         target_url=environ.get("CI_MERGE_REQUEST_PROJECT_URL", ""), setting="run the pipeline in the parent project"
     )
     commit = _keep_id(environ.get("CI_COMMIT_SHA", ""))
-    fetches_every_branch = environ.get("GIT_DEPTH") == "0"
+    # The runner then fetches every branch of the project in which the pipeline runs.
+    is_target_fetched = environ.get("GIT_DEPTH") == "0" and not runs_in_fork
     return PullRequestJob(
         target=target,
         fork=fork if runs_in_fork else None,
@@ -182,7 +183,7 @@ def _read_gitlab(environ: Mapping[str, str]) -> PullRequestJob | None:
         # Only a merged results pipeline or a merge train has this variable.
         target_commit=_keep_id(environ.get("CI_MERGE_REQUEST_TARGET_BRANCH_SHA", "")),
         known_commit=_keep_id(environ.get("CI_MERGE_REQUEST_DIFF_BASE_SHA", "")),
-        target_fetch=TargetFetch.BY_SYSTEM if fetches_every_branch else TargetFetch.WITH_HEAD,
+        target_fetch=TargetFetch.BY_SYSTEM if is_target_fetched else TargetFetch.WITH_HEAD,
         setting="set the variable `GIT_DEPTH: 0`",
     )
 

@@ -262,6 +262,9 @@ class TestReusedClone:
         follow(work, missing)
         assert choose(work, **variables).revision == MAIN
 
+        work.git("fetch", "origin", "deleted", expected=128)
+        assert is_missing(choose(work, **variables))
+
 
 class TestForks:
     """The fork's `main` has the pull request's commit."""
@@ -302,6 +305,14 @@ class TestForks:
         follow(work, missing)
         base = choose(work, **variables)
         assert (base.name, base.edited_paths) == ("upstream/main", {str(work.folder / "topic.tf")})
+
+    def test_full_fetch_of_the_fork_does_not_renew_the_target(self, home, server, fork):
+        variables = self.describe_gitlab(server) | {"GIT_DEPTH": "0"}
+        work = clone(home, fork)
+        follow(work, choose(work, **variables))
+        assert choose(work, **variables).name == "upstream/main"
+        work.git("fetch", "origin")
+        assert is_missing(choose(work, **variables))
 
     def test_pipeline_in_the_parent_project_uses_origin(self, home, server):
         work = clone(home, server, "--branch=topic")

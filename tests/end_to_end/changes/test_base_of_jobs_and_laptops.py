@@ -86,7 +86,28 @@ def test_hook_in_a_job_can_do_without_the_target(team, tmp_path, clone_options, 
     clone = clone_change(team, tmp_path / "job", *clone_options)
     arguments = ("--names-follow", "--base", "HEAD", *hook_options, "--", "dev/.terraform.lock.hcl")
     result = check(team, clone, *arguments, expected=expected, PRE_COMMIT="1", **describe_job(team, clone))
-    assert ("no change was compared" in result.out) is bool(clone_options)
+    assert ("not compared" in result.err) is bool(clone_options)
+
+
+def test_hook_in_a_partial_clone_still_reviews_what_a_step_has_changed(team, tmp_path):
+    team.project.write({"README.md": "Only main has this file"})
+    team.merge()
+    team.git("checkout", "-b", "change")
+    team.git("rm", "README.md")
+    team.project.commit()
+    team.git("config", "uploadpack.allowFilter", "true")
+    team.git("branch", "--force", "main", MAIN)
+    clone = tmp_path / "job"
+    team.git("clone", "--branch=change", "--filter=blob:none", team.project.directory.as_uri(), str(clone))
+    (clone / "dev/.terraform.lock.hcl").write_text(team.project.render(STRANGER))
+    git(clone, "add", "--all")
+
+    arguments = ("--names-follow", "--base", "HEAD", "--", "dev/.terraform.lock.hcl")
+    result = check(team, clone, *arguments, expected=1, PRE_COMMIT="1", **describe_job(team, clone))
+    assert list_codes(result.out) == ["change-new-signer"]
+    (fetch,) = read_commands(result.err)
+    git(clone, *fetch[1:])
+    assert not check(team, clone, *arguments, expected=1, PRE_COMMIT="1", **describe_job(team, clone)).err
 
 
 def test_job_compares_a_checkout_below_its_workspace_but_no_archive(team: Team, tmp_path: Path) -> None:

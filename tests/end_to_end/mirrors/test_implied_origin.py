@@ -2,6 +2,7 @@
 
 import json
 import re
+import subprocess
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -34,6 +35,7 @@ from end_to_end.support.mirrors.company import (
 from end_to_end.support.mirrors.mirror_settings import MIRROR, NETWORK_MIRROR, TRUSTED_MIRROR, configure
 from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, list_commands, render_rule
 from end_to_end.support.tui.company_review import choose_latest, give_reason, open_review, select
+from fakes.git_commands import git
 
 from lockwarden.core.authentication.evidence.left_out_origin import LeftOutOrigin
 from lockwarden.core.trust.policy.edit import parse_generated_policy
@@ -705,6 +707,26 @@ class TestPatches:
             patched.project.lock_file.write_text(conflict)
             patched.run(*leave)
         assert patched.list_locked("h1") == {package.h1 for package in patched.mirrored[NEW].values()}
+
+    @pytest.mark.parametrize("operation", ["merge", "rebase"])
+    def test_resolve_sees_a_patch_whose_approval_is_in_the_same_commit(self, office, operation):
+        directory = office.project.directory
+        office.project.commit()
+        git(directory, "checkout", "-b", "patch")
+        patch = office.build(LINUX)
+        office.approve(LINUX)
+        office.project.commit()
+        git(directory, "checkout", "-b", "bump", "HEAD~1")
+        office.lock(version=NEW)
+        office.project.commit()
+        with pytest.raises(subprocess.CalledProcessError):
+            git(directory, *{"merge": ("merge", "patch"), "rebase": ("rebase", "bump", "patch")}[operation])
+
+        keep, _ = list_commands(office.run("resolve", "--write", expected=1).out, "resolve")
+        assert keep[-1].endswith(f"={OLD}")
+        if operation == "merge":
+            office.run(*keep)
+            assert patch.h1 in office.list_locked("h1")
 
     def test_approved_successor_needs_no_registry(self, patched):
         successor = patched.build(LINUX, NEW)

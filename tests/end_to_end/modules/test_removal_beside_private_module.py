@@ -4,8 +4,11 @@ import re
 
 import pytest
 from end_to_end.support.modules.module_checks import HEADER
-from end_to_end.support.modules.module_team import registry_call
+from end_to_end.support.modules.module_team import JSON_HEADERS, registry_call
 from end_to_end.support.repositories.fix_project import require_widget
+from servers.https import ConnectionFault, FaultMode
+
+from lockwarden.demo.world import Response
 
 ENTRY = 'provider "registry.terraform.io/acme/widget" {\n  version = "1.0.0"\n}\n'
 LOCK_FILE, POLICY = "dev/.terraform.lock.hcl", ".lockwarden.hcl"
@@ -55,6 +58,20 @@ def test_busy_host_is_no_excuse(team, status, expected):
     commit(team, {"dev/versions.tf": require_widget()}, {"dev/versions.tf": "# Nothing\n"})
     prune(team)
     team.down_status = status
+    assert check(team) == expected
+
+
+@pytest.mark.parametrize(("fault", "expected"), [(FaultMode.RESET, INCOMPLETE), (FaultMode.STALL, WARNS)])
+def test_host_that_drops_the_connection_is_no_excuse_unlike_a_blocked_one(team, fault, expected):
+    commit(team, {"dev/versions.tf": require_widget()}, {"dev/versions.tf": "# Nothing\n"})
+    prune(team)
+
+    def respond(host, path, headers):
+        if fault is FaultMode.RESET and path.startswith("/.well-known/"):
+            return Response(status=200, headers=JSON_HEADERS, body=b'{"modules.v1": "/m/"}')
+        raise ConnectionFault(fault)
+
+    team.server.serve(respond)
     assert check(team) == expected
 
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.review.modules.model.resolution import Unresolved
 from lockwarden.core.system.log import LOG
-from lockwarden.core.values.causes import is_module_outage
+from lockwarden.core.values.causes import is_module_outage, is_temporary
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.values.secret import hide_secrets
 from lockwarden.core.values.urls.source_redaction import has_secret_name
@@ -102,11 +102,13 @@ def describe_git_failure(
     if ignored:
         hint = f"Lockwarden ignored {', '.join(sorted(ignored))}. Use files and programs outside the working tree"
     is_unreachable = any(marker in stderr for marker in _HOST_FAILURES)
+    is_outage = _is_outage(stderr, status)
     return Unresolved(
         reason=f"git could not {operation}: {_extract_message(result, environ)}",
         hint=hint,
         unreachable=is_unreachable,
-        is_outage=_is_outage(stderr, status),
+        is_outage=is_outage,
+        is_temporary=is_outage if status is None else is_temporary(None, status),
         status=status,
     )
 

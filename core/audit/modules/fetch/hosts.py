@@ -19,7 +19,7 @@ from lockwarden.core.review.modules.model.resolution import (
     Unresolved,
 )
 from lockwarden.core.values import Action, Client, Hint, ProblemCode
-from lockwarden.core.values.causes import is_module_outage
+from lockwarden.core.values.causes import is_module_outage, is_temporary
 from lockwarden.core.values.errors import NotThereError, SourceError
 
 _HOST_FAILURES: Final = frozenset(
@@ -104,6 +104,7 @@ async def _attempt[Result](operation: Callable[[], Awaitable[Result]], host: str
             host=error.host or host,
             status=error.status,
             is_outage=error.is_rate_limit or is_module_outage(error.code, error.status),
+            is_temporary=error.is_rate_limit or is_temporary(error.code, error.status),
         )
     return replace(result, host=host) if isinstance(result, Unresolved) else result
 

@@ -93,6 +93,8 @@ class Unresolved(Struct, frozen=True, kw_only=True):
     """The HTTP status of the failed request, if known."""
     is_outage: bool = False
     """Whether the host was unavailable or rejected the login. HTTP 403 is an outage only as a rate limit."""
+    is_temporary: bool = False
+    """Whether the host did not respond, or responded that it is down or busy."""
     is_not_archive: bool = False
     """Whether the download was not a whole archive, as with a maintenance page."""
 

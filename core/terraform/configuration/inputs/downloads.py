@@ -3,7 +3,6 @@
 from collections.abc import Mapping
 from enum import Enum, auto
 from fnmatch import fnmatchcase
-from http import HTTPStatus
 from pathlib import Path
 from typing import Final
 
@@ -18,7 +17,6 @@ from lockwarden.core.terraform.configuration.parsing.files import (
 )
 from lockwarden.core.terraform.configuration.parsing.syntax import Body, UnreadableProblem
 from lockwarden.core.values import Client
-from lockwarden.core.values.causes import is_busy
 from lockwarden.core.values.urls.source_redaction import redact_committed_source
 
 type PackageFiles = Mapping[str, bytes | None]
@@ -71,12 +69,8 @@ class CallFailure(Struct, frozen=True, kw_only=True):
     is_host_down: bool = False
     is_outage: bool = False
     """Whether the host was unavailable or rejected the login. HTTP 403 is an outage only as a rate limit."""
-
-    @property
-    def is_host_busy(self) -> bool:
-        """Whether the response was a server error or a rate limit, so that a later run can read the module."""
-        is_rate_limit = self.is_outage and self.status == HTTPStatus.FORBIDDEN
-        return is_rate_limit or is_busy(self.status)
+    is_host_busy: bool = False
+    """Whether the host was reached, but failed or dropped the connection. A later run can then read the module."""
 
 
 class MountedFiles:

@@ -215,21 +215,11 @@ def test_removal_only_warns_if_its_declaration_went_and_the_calls_are_unchanged(
         assert "HTTP 401" in problem.message
 
 
-@table(
-    ("status", "is_outage", "can_wait"),
-    [
-        (None, True, False),
-        (401, True, False),
-        (403, False, False),
-        (403, True, True),
-        (429, True, True),
-        (502, True, True),
-    ],
-)
-def test_removal_waits_for_a_module_only_if_its_host_is_busy(status, is_outage, can_wait) -> None:
-    failure = replace(FAILED_CALL.failure, status=status, is_outage=is_outage)
+@table("is_host_busy", [True, False])
+def test_removal_waits_for_a_module_only_if_its_host_is_busy(is_host_busy: bool) -> None:
+    failure = replace(FAILED_CALL.failure, is_outage=True, is_host_busy=is_host_busy)
     required = replace(PARTLY_READ, unread_calls=(FAILED_CALL, replace(CALL, failure=failure)))
-    assert find_formerly_declared([ADDRESS], required, [DECLARED]) == (set() if can_wait else {ADDRESS})
+    assert find_formerly_declared([ADDRESS], required, [DECLARED]) == (set() if is_host_busy else {ADDRESS})
 
 
 def test_history_is_read_only_up_to_the_last_declaration() -> None:
