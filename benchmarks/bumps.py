@@ -48,10 +48,7 @@ def _compare(runner: Runner, variants: Mapping[str, Callable[[], Usage]], peer: 
 
 
 def _run_upgrade(runner: Runner) -> Usage:
-    address = runner.releases[-1].address
-    if runner.program != LOCKWARDEN:  # An earlier release may lack the command.
-        return _bump(runner, _COMMON, *_FIX, "--upgrade", address)
-    return _bump(runner, _COMMON, LOCKWARDEN, "upgrade", address, "-r")
+    return _bump(runner, _COMMON, LOCKWARDEN, "upgrade", runner.releases[-1].address, "-r")
 
 
 def measure_small_bump(runner: Runner) -> Iterator[Row]:
