@@ -228,6 +228,13 @@ def test_mirror_hides_no_signer_and_its_blocked_registry_stops_nothing(new, know
             assert (find_remedy(change.hint, PinKey) is not None) is (implied is compared)
 
 
+@pytest.mark.parametrize("is_implied", [True, False])
+def test_lost_signature_offers_to_spare_only_a_registry_that_nobody_asked_for(is_implied: bool) -> None:
+    new = replace(release("2.0.0", UNSIGNED)[1], has_implied_origin=is_implied)
+    change = judge_signer(new, precedents(release("1.0.0", OURS)), build_context())
+    assert ("`with_origin = false`" in change.hint) is is_implied
+
+
 def test_ignore_block_also_covers_a_blocked_registry() -> None:
     assert judge(THEIRS, precedents(BLOCKED), rules=IGNORING) is None
 
