@@ -10,8 +10,8 @@ The app applies these rules to every dialog. Each ends with what a new screen ne
    A dialog lists its confirming actions in `ANSWERS`. Another screen overrides `takes_only_keys` to ignore a search.
 3. `held_keys.py`, called by `answer_guard.py`: The repeats of the key that led to a dialog do not answer it.
    This also needs `ANSWERS`. Tests turn the rule off with a `reaction_seconds` of 0.
-4. `key_order.py`: Later input waits for a key on a screen that `takes_only_keys`, for a key that opens a filter,
-   and for one that types no character in a text field. Textual would let a later key overtake it.
+4. `key_order.py`: Later input waits for a key on a screen that `takes_only_keys`, and for a key that opens or ends
+   a filter. Textual would let a later key overtake it.
    A filter uses `FilterLine`. A key's action opens its form directly, because a worker would open it after the first
    letters.
 5. `InputFilter` in `tui/terminal/driver.py`: An escape is a key if the next byte comes after 50 ms, and is not `[`, `]`

@@ -13,9 +13,9 @@ from textual import events
 from textual.app import App
 from textual.binding import Binding
 from textual.dom import DOMNode
-from textual.widgets import Input
 
 from lockwarden.tui.screens.lifecycle import GuardedScreen
+from lockwarden.tui.widgets.filter_line import FilterInput
 
 
 class KeyOrder:
@@ -48,8 +48,8 @@ class KeyOrder:
         # Any key can close a dialog, open the mirror's form, or start or end a word that the screen ignores.
         if isinstance(screen, GuardedScreen) and screen.takes_only_keys:
             return True
-        # Enter, escape, tab and the down arrow end a filter. In a form, such a key can flip a box before enter.
-        if isinstance(screen.focused, Input):
+        # Enter, escape, tab and the down arrow end a filter.
+        if isinstance(screen.focused, FilterInput):
             return not event.is_printable
         # Otherwise, the filter's enter could overtake its text.
         return event.key in self._search_keys

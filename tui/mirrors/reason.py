@@ -30,7 +30,15 @@ class MirrorReasonScreen(ApprovalScreen):
 
     CSS_PATH = "../screens/approval.tcss"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("ctrl+o", "toggle_only", "Only this build", show=False, tooltip="Toggle “Accept only this build”"),
+        # Without priority, an enter that follows at once would submit the form first.
+        Binding(
+            "ctrl+o",
+            "toggle_only",
+            "Only this build",
+            show=False,
+            priority=True,
+            tooltip="Toggle “Accept only this build”",
+        ),
     ]
 
     def __init__(
