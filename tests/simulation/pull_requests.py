@@ -1,5 +1,6 @@
 """Take a change through Git, the hooks, CI and the hints, until it is merged or closed."""
 
+import re
 import subprocess
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -251,11 +252,19 @@ class PullRequest:
         paths = team.git("diff", "--name-only", "--diff-filter=U").splitlines()
         if not paths or _list_lock_files_with_markers(team.read(), paths) != paths:
             raise AbandonedError("the branch has a conflict that is not between two versions of a lock file")
-        runs = [team.run("resolve", "--write", *team.options, path) for path in paths]
+        runs = [self._resolve_conflict(path) for path in paths]
         if _list_lock_files_with_markers(team.read(), paths):
             raise AbandonedError("`resolve` cannot settle a conflict")
         team.git("add", "--", *paths)
         return runs
+
+    def _resolve_conflict(self, path: str) -> Run:
+        """Asked to choose between the team's build and a newer release, the engineer takes the release."""
+        command = ("resolve", "--write", *self._team.options)
+        run = self._team.run(*command, path)
+        if choice := re.search(r"no longer need your build, [^`]*`[^`]*--take (\S+)", " ".join(run.text.split())):
+            return self._team.run(*command, "--take", choice[1], path)
+        return run
 
     # Hints
 
