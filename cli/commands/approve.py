@@ -31,7 +31,7 @@ from lockwarden.core.workspace.layout.recursion import should_recurse
 
 _NEEDS_PUBLISHED_PACKAGE: Final = (
     "if the origin registry could not be reached, try again on a machine that reaches it. If its release is broken, "
-    "build on another version"
+    "base your build on another version of the provider"
 )
 
 

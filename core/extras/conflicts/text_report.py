@@ -80,7 +80,7 @@ def format_candidate(candidate: Candidate) -> str:
 
 
 def format_row_verdicts(rows: Iterable[HashRow]) -> str:
-    """Format the number of hashes per verdict, most severe first. An approved hash has no bad verdict."""
+    """Format the number of hashes per verdict, most severe first. Approved hashes are counted separately."""
     counts: Mapping[Verdict | None, int] = Counter(None if _is_approved(row) else row.verdict for row in rows)
     parts = [f"{GLYPHS[verdict]} {counts[verdict]} {verdict}" for verdict in Verdict if counts.get(verdict)]
     if approved := counts.get(None):
