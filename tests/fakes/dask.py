@@ -88,4 +88,6 @@ class Client:
         return future
 
     async def cancel(self, futures: Iterable[Future]) -> None:
-        self.cancelled += futures
+        for future in futures:
+            future.inner.cancel()
+            self.cancelled.append(future)

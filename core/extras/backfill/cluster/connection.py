@@ -18,6 +18,7 @@ from lockwarden.core.extras.backfill.cluster.runner import (
     ClusterEngine,
     ClusterTasks,
 )
+from lockwarden.core.extras.backfill.cluster.tls_sockets import isolate_tls_errors
 from lockwarden.core.extras.backfill.cluster.worker_slots import WorkerSlots, list_workers
 from lockwarden.core.extras.backfill.settings import WorkSettings
 from lockwarden.core.sources.http.transport.settings import HttpSettings
@@ -93,6 +94,7 @@ async def _open_cluster(
     distributed: Any = installed  # mostly untyped
     logging.getLogger("distributed").setLevel(logging.CRITICAL)
     async with AsyncExitStack() as stack:
+        stack.enter_context(isolate_tls_errors())
         target: Any = cluster.address
         if cluster.workers is not None:
             # Stop other local users from submitting tasks, and workers from importing from the current directory.

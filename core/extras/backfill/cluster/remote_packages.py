@@ -3,13 +3,13 @@
 import asyncio
 import hashlib
 import secrets
-from contextlib import suppress
 from typing import Any
 
 import msgspec
 from msgspec.structs import replace
 
 from lockwarden.core.extras.backfill.cluster.audit_tasks import AuditWorkerSettings, decode_worker_response
+from lockwarden.core.extras.backfill.cluster.cancellation import cancel_tasks
 from lockwarden.core.extras.backfill.cluster.runner import MAX_CRASH_RETRIES, ClusterTasks
 from lockwarden.core.extras.backfill.cluster.worker_slots import (
     WORKER_POLL_SECONDS,
@@ -98,14 +98,7 @@ class ClusterPackages:
                 raise build_task_error(error) from error
             return response
         finally:
-            await self._release_task(future, result)
-
-    async def _release_task(self, future: Any, result: asyncio.Future[bytes]) -> None:
-        if result.done():
-            future.release()
-            return
-        result.cancel()
-        # gather() discards the task's outcome without swallowing our own cancellation.
-        await asyncio.gather(result, return_exceptions=True)
-        with suppress(Exception):  # best effort: the scheduler may be gone
-            await self._client.cancel([future])
+            if result.done():
+                future.release()
+            else:
+                await cancel_tasks(self._client, [(future, result)])

@@ -8,12 +8,12 @@ import asyncio
 import hashlib
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import suppress
 from typing import Any, Final
 
 import msgspec
 from msgspec import Struct
 
+from lockwarden.core.extras.backfill.cluster.cancellation import cancel_tasks
 from lockwarden.core.extras.backfill.cluster.worker_pipelines import decode_batch_response, encode_batch
 from lockwarden.core.extras.backfill.cluster.worker_slots import (
     WORKER_POLL_SECONDS,
@@ -100,11 +100,7 @@ class ClusterEngine:
                     self._finish_batch(batch, on_line)
                 await self._resubmit_orphaned_batches()
         finally:
-            for batch in self._running:
-                batch.result.cancel()
-            await asyncio.gather(*(running.result for running in self._running), return_exceptions=True)
-            with suppress(Exception):  # best effort: the scheduler may be gone
-                await self._client.cancel([running.future for running in self._running])
+            await cancel_tasks(self._client, [(running.future, running.result) for running in self._running])
 
     def _iter_batches(self, packages: list[PlannedPackage], may_begin: MayBegin) -> Iterator[_Batch]:
         """Yield batches in plan order, shrinking towards the end so that workers finish together."""
@@ -166,10 +162,7 @@ class ClusterEngine:
             return
         for batch in [running for running in self._running if not alive & set(running.workers)]:
             self._running.remove(batch)
-            batch.result.cancel()
-            # gather() discards the task's outcome without swallowing our own cancellation.
-            await asyncio.gather(batch.result, return_exceptions=True)
-            await self._client.cancel([batch.future])
+            await cancel_tasks(self._client, [(batch.future, batch.result)])
             self._submit(_Batch(packages=batch.packages, tries=batch.tries + 1))
 
 
