@@ -35,6 +35,7 @@ from end_to_end.support.mirrors.company import (
 from end_to_end.support.mirrors.mirror_settings import MIRROR, NETWORK_MIRROR, TRUSTED_MIRROR, configure
 from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, list_commands, render_rule
 from end_to_end.support.tui.company_review import choose_latest, give_reason, open_review, select
+from end_to_end.support.tui.hint_following import confirm
 from fakes.git_commands import git
 
 from lockwarden.core.authentication.evidence.left_out_origin import LeftOutOrigin
@@ -42,6 +43,7 @@ from lockwarden.core.trust.policy.edit import parse_generated_policy
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed, write_unpacked
 from lockwarden.demo.releases import build_registry_sites
 from lockwarden.demo.world import Response, World
+from lockwarden.tui.screens.file_diff import FileDiffScreen
 
 pytestmark = pytest.mark.for_coverage
 
@@ -579,6 +581,15 @@ class TestContradictedRelease:
         office.run("upgrade", "--all")
         assert office.mirrored[NEW][LINUX].h1 in office.list_locked("h1")
 
+    def test_block_page_in_place_of_the_signature_has_a_way_out(self, office):
+        office.project.commit()
+        office.failing, office.page = "SHA256SUMS.sig", b"<html><body>Blocked by policy</body></html>"
+        office.run("upgrade", "--all", expected=1)
+        office.project.write({POLICY: WITHOUT_ORIGIN})
+        office.project.commit()
+        office.run("upgrade", "--all")
+        assert office.mirrored[NEW][LINUX].h1 in office.list_locked("h1")
+
 
 class TestRequiredChecksums:
     @staticmethod
@@ -724,9 +735,34 @@ class TestPatches:
 
         keep, _ = list_commands(office.run("resolve", "--write", expected=1).out, "resolve")
         assert keep[-1].endswith(f"={OLD}")
-        if operation == "merge":
-            office.run(*keep)
-            assert patch.h1 in office.list_locked("h1")
+        # In a rebase, the approval belongs to the change, so it applies only after it is merged.
+        is_refused = operation == "rebase"
+        office.run(*keep, expected=1 if is_refused else 0)
+        assert ("<<<<<<<" in office.project.lock_file.read_text()) is is_refused
+        assert patch.h1 in office.list_locked("h1")
+
+    @pytest.mark.parametrize("has_successor", [True, False])
+    def test_conflict_screen_does_not_drop_a_patch_either(self, patched, has_successor):
+        if has_successor:
+            patched.build(LINUX, NEW)
+            patched.approve(LINUX, version=NEW)
+            patched.project.commit()
+        ours = patched.project.lock_file.read_text()
+        patched.lock(version=NEW)
+        conflict = f"<<<<<<< ours\n{ours}=======\n{patched.project.lock_file.read_text()}>>>>>>> theirs\n"
+        patched.project.lock_file.write_text(conflict)
+
+        async def scenario(driver):
+            await driver.press("m")
+            await driver.settle()
+            await driver.press("w")
+            if has_successor:
+                await confirm(driver)
+            await driver.settle()
+            assert not isinstance(driver.app.screen, FileDiffScreen)
+
+        open_review(SimpleNamespace(project=patched.project, world=patched.build_world()), scenario)
+        assert (patched.project.lock_file.read_text() == conflict) is not has_successor
 
     def test_approved_successor_needs_no_registry(self, patched):
         successor = patched.build(LINUX, NEW)

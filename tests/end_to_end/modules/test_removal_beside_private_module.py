@@ -4,7 +4,7 @@ import re
 
 import pytest
 from end_to_end.support.modules.module_checks import HEADER
-from end_to_end.support.modules.module_team import JSON_HEADERS, registry_call
+from end_to_end.support.modules.module_team import HOST, JSON_HEADERS, registry_call
 from end_to_end.support.repositories.fix_project import require_widget
 from servers.https import ConnectionFault, FaultMode
 
@@ -13,6 +13,7 @@ from lockwarden.demo.world import Response
 ENTRY = 'provider "registry.terraform.io/acme/widget" {\n  version = "1.0.0"\n}\n'
 LOCK_FILE, POLICY = "dev/.terraform.lock.hcl", ".lockwarden.hcl"
 CALL = registry_call("vpc")
+GIT_CALL = f'module "vpc" {{\n  source = "git::https://{HOST}/vpc.git?ref=v1.0.0"\n}}\n'
 WARNS, INCOMPLETE, ALLOWED = (0, "removal-unconfirmed"), (3, "requirement-open"), (0, "removal-allowed")
 
 
@@ -53,8 +54,11 @@ def test_declaration_that_an_earlier_merge_removed(team, later_call, expected):
     assert check(team) == expected
 
 
-@pytest.mark.parametrize(("status", "expected"), [(403, WARNS), (503, INCOMPLETE)])
-def test_busy_host_is_no_excuse(team, status, expected):
+@pytest.mark.parametrize(("status", "expected"), [(403, WARNS), (429, INCOMPLETE), (503, INCOMPLETE)])
+@pytest.mark.parametrize(("call", "path"), [(CALL, "/m/acme"), (GIT_CALL, "/vpc.git")], ids=["registry", "git"])
+def test_busy_host_is_no_excuse(team, call, path, status, expected):
+    team.write({"dev/main.tf": call})
+    team.down = path
     commit(team, {"dev/versions.tf": require_widget()}, {"dev/versions.tf": "# Nothing\n"})
     prune(team)
     team.down_status = status
