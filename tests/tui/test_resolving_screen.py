@@ -124,7 +124,7 @@ def test_write_requires_confirmed_hashes() -> None:
         await d.settle()
         assert "cannot write the lock file: acme/gauge, acme/kiln would have no confirmed hashes" in d.prose
         await d.press("w")
-        assert "provider has no hash that may be locked" in d.message
+        assert "provider cannot be locked" in d.message
         assert disk.saved == []
 
     drive(app, scenario, size=(120, 40))

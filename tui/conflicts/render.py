@@ -59,8 +59,12 @@ def render_conflict_row(provider: ResolvedProvider, width: int) -> Content:
 def _describe_unresolved(*providers: ResolvedProvider) -> str:
     if any(provider.is_undecided for provider in providers):
         return "no selected version"
-    refused = any(provider.has_withheld_hashes or provider.retained for provider in providers)
-    return "no acceptable hashes" if refused else "no confirmed hashes"
+    # The hashes may be fine, while a rule objects to the version's signer or to the patch that it drops.
+    if any(provider.retained for provider in providers):
+        return "a refused version"
+    if any(provider.has_withheld_hashes for provider in providers):
+        return "no acceptable hashes"
+    return "no confirmed hashes"
 
 
 def render_conflict_summary(state: ConflictState, width: int, *, is_writing: bool = False) -> Content:

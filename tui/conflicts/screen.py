@@ -132,7 +132,7 @@ class ConflictScreen(BaseScreen):
                 several = state.provider is not None and len(list_candidate_versions(state.provider)) > 1
                 return "" if several else "no version to switch to: the conflict has only one version of this provider"
             case "diff" | "write" if state.resolved_file is not None and state.resolved_file.after is None:
-                return "cannot write the lock file: a conflicting provider has no hash that may be locked"
+                return "cannot write the lock file: a conflicting provider cannot be locked"
         return ""
 
     @on(ConflictList.ResolvedProviderChosen)

@@ -755,6 +755,7 @@ class TestPatches:
         async def scenario(driver):
             await driver.press("m")
             await driver.settle()
+            assert ("a refused version" in driver.text) is not has_successor
             await driver.press("w")
             if has_successor:
                 await confirm(driver)
