@@ -25,6 +25,7 @@ from lockwarden.core.trust.policy.model import (
     TrustedMirror,
 )
 from lockwarden.core.trust.policy.other_signers import MAX_OWNER_LENGTH
+from lockwarden.core.trust.policy.pin_comments import PinComment, format_pin_comment
 from lockwarden.core.trust.policy.read import DENY, MIRROR, REQUIRE, SIGNING_KEY, SOURCES, read_policy
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import OwnFileEditError, PolicyError
@@ -49,8 +50,15 @@ def parse_generated_policy(data: bytes) -> Policy:
     return read_policy(data, path=POLICY_FILE_NAME, folder=_PLACEHOLDER_DIRECTORY)
 
 
-def with_signing_key(policy: Policy, fingerprint: str, owner: str, patterns: Iterable[ProviderPattern]) -> bytes:
-    """Return the policy's content with a `signing_key` block appended.
+def with_signing_key(
+    policy: Policy,
+    fingerprint: str,
+    owner: str,
+    patterns: Iterable[ProviderPattern],
+    *,
+    comment: PinComment | None = None,
+) -> bytes:
+    """Return the policy's content with a `signing_key` block appended, below its optional comment.
 
     `owner` is informational: it is omitted if empty and truncated if too long. Raises InputError for an invalid
     fingerprint, and OwnFileEditError if the result does not parse as expected (for example, a duplicate rule).
@@ -67,14 +75,18 @@ def with_signing_key(policy: Policy, fingerprint: str, owner: str, patterns: Ite
             raise OwnFileEditError(f"cannot pin the key, because {denial.rule} denies it: “{denial.reason}”")
     settings: list[NamedValue] = [("owner", key.owner)] if key.owner else []
     settings.append(("providers", tuple(provider.text for provider in key.providers)))
-    return _append_rule(policy, format_hcl_block(SIGNING_KEY, key.fingerprint, settings), key)
+    heading = "" if comment is None else format_pin_comment(comment)
+    return _append_rule(policy, heading + format_hcl_block(SIGNING_KEY, key.fingerprint, settings), key)
 
 
-def add_pin(policy: Policy, key: KeySeen, patterns: Sequence[ProviderPattern]) -> Policy:
+def add_pin(
+    policy: Policy, key: KeySeen, patterns: Sequence[ProviderPattern], *, comment: PinComment | None = None
+) -> Policy:
     """Like `with_signing_key`, but return a policy, so that several keys can be pinned in one write."""
     owner = next(iter(key.user_ids), "")
     rules = parse_generated_policy(with_signing_key(NO_POLICY, key.fingerprint, owner, patterns)).keys
-    return replace(policy, data=with_signing_key(policy, key.fingerprint, owner, patterns), keys=(*policy.keys, *rules))
+    data = with_signing_key(policy, key.fingerprint, owner, patterns, comment=comment)
+    return replace(policy, data=data, keys=(*policy.keys, *rules))
 
 
 def add_required_platforms(
