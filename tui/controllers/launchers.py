@@ -1,7 +1,8 @@
-"""Launch the user's editor or browser, and export reports."""
+"""Launch the user's editor, browser or Git, and export reports."""
 
 import asyncio
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterator
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -12,14 +13,17 @@ from lockwarden.core.reports.export import export_review
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.text.amounts import format_count
 from lockwarden.core.values.text.printable import escape_controls
+from lockwarden.core.workspace.user_git import GitCommandError, UserGit
 from lockwarden.tui.input.answer_guard import AnswerGuard
 from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.terminal.driver import discard_unread_input
+from lockwarden.tui.terminal.pausing import wait_for_enter
 
 NO_PROGRAMS = "cannot open an editor or a browser from a read-only or web session"
+NO_GIT = "cannot run Git from a read-only or web session"
 
 
 class Launcher:
@@ -47,12 +51,11 @@ class Launcher:
         try:
             command = await asyncio.to_thread(programs.build_editor_command, file, line)
             last_seen = self._host.screen
-            with self._host.suspend():
+            with self._suspend():
                 code = await asyncio.to_thread(programs.run, command)
                 # An editor with its own window leaves keys unread. They must not answer a dialog that opened meanwhile.
                 if self._host.screen is not last_seen:
                     discard_unread_input()
-                self._answer_guard.forget_frame()
         except SuspendNotSupported:
             self._app.show_message("cannot open an editor because this terminal cannot suspend the TUI")
             return
@@ -65,6 +68,38 @@ class Launcher:
         await self._app.loader.reload_now()
         if self._app.files.sessions is sessions and not code:
             self._app.show_message("the file was not changed")
+
+    @contextmanager
+    def _suspend(self) -> Iterator[None]:
+        """Hand over the terminal. Textual does not take it back after an exception."""
+        failure = None
+        with self._host.suspend():
+            try:
+                yield
+            except Exception as error:
+                failure = error
+            self._answer_guard.forget_frame()
+        if failure is not None:
+            raise failure
+
+    async def run_git[Result](self, directory: Path, task: Callable[[UserGit], Result]) -> Result:
+        """Run `task` in a thread while Git has the terminal. Raises LockwardenError."""
+        programs = self._app.setup.programs
+        if programs is None or self._host.is_web:
+            raise LockwardenError(NO_GIT)
+        # A poll would see the files while a hook has put the unstaged edits aside.
+        async with self._app.loader.pause_polling():
+            try:
+                with self._suspend(), programs.open_git(directory) as git:
+                    try:
+                        return await asyncio.to_thread(task, git)
+                    except GitCommandError as error:
+                        await wait_for_enter(error.message)
+                        raise
+                    finally:
+                        discard_unread_input()  # Those keys were meant for Git.
+            except SuspendNotSupported as error:
+                raise LockwardenError("cannot run Git because this terminal cannot suspend the TUI") from error
 
     def copy(self, text: str) -> None:
         """Copy text through the terminal, and with the system's clipboard program if there is one."""

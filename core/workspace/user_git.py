@@ -1,0 +1,70 @@
+"""Run the user's own Git in the terminal, so that hooks, signing and prompts work as they do in a shell.
+
+`core/workspace/git` only reads, and lets Git start no program. Use this only for a command that the user has asked for.
+"""
+
+import os
+import subprocess
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+from typing import Any, Final
+
+from msgspec import Struct
+
+from lockwarden.core.system.processes import start_program
+from lockwarden.core.values.errors import LockwardenError, ToolError
+from lockwarden.core.workspace.git.executable import find_git
+from lockwarden.core.workspace.git.process import INSTALL_HINT
+
+_OTHER_REPOSITORY: Final = ("GIT_DIR", "GIT_COMMON_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY")
+"""The review ignores these, so a command would otherwise change a repository that the user has not seen."""
+_PATH_MATCHING: Final = ("GIT_LITERAL_PATHSPECS", "GIT_GLOB_PATHSPECS", "GIT_NOGLOB_PATHSPECS", "GIT_ICASE_PATHSPECS")
+"""These change the meaning of `as_literal_path`."""
+_WITHOUT_HOOKS: Final = ("-c", f"core.hooksPath={os.devnull}", "-c", "core.fsmonitor=")
+
+
+class GitCommandError(LockwardenError):
+    """A command has failed, and Git has printed the reason in the terminal."""
+
+    def __init__(self, subcommand: str, exit_code: int) -> None:
+        ending = "was interrupted" if exit_code < 0 else f"failed with exit code {exit_code}"
+        super().__init__(f"`git {subcommand}` {ending}", hint="Git's message is in the terminal, also after you quit")
+
+
+def as_literal_path(path: str) -> str:
+    """Return a pathspec for only this path. Hooks would inherit `--literal-pathspecs`, which breaks their patterns."""
+    return f":(literal){path}"
+
+
+class UserGit(Struct, frozen=True, kw_only=True):
+    """The methods block. They raise GitCommandError, or ToolError if Git cannot start."""
+
+    directory: Path
+    environ: Mapping[str, str]
+    announce: Callable[[str], None] = lambda _: None
+    """Receives each subcommand before it runs, such as `git fetch`."""
+
+    def run(self, *arguments: str, runs_hooks: bool = True) -> None:
+        """Run a command with the terminal as its input and output. `arguments` start with the subcommand."""
+        self.announce(f"git {arguments[0]}")
+        self._run(arguments, () if runs_hooks else _WITHOUT_HOOKS, {})
+
+    def read(self, *arguments: str, index: Path | None = None) -> str:
+        """Return the output of a plumbing command, which runs no hook. Its prompts and errors use the terminal."""
+        variables = {} if index is None else {"GIT_INDEX_FILE": str(index)}
+        return os.fsdecode(self._run(arguments, _WITHOUT_HOOKS, variables, stdout=subprocess.PIPE)).strip()
+
+    def _run(
+        self, arguments: Sequence[str], options: Sequence[str], variables: Mapping[str, str], **streams: Any
+    ) -> bytes:
+        dropped = (*_OTHER_REPOSITORY, *_PATH_MATCHING)
+        environ = {name: value for name, value in self.environ.items() if name not in dropped}
+        command = [str(find_git(environ)), *options, *arguments]
+        try:
+            with start_program(command, env={**environ, **variables}, cwd=self.directory, **streams) as process:
+                output, _ = process.communicate()
+        except (OSError, ValueError) as error:
+            raise ToolError(f"cannot start `git {arguments[0]}`: {error}", hint=INSTALL_HINT) from error
+        if process.returncode:
+            raise GitCommandError(arguments[0], process.returncode)
+        return output or b""

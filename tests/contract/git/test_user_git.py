@@ -1,0 +1,28 @@
+"""The user's own Git runs hooks, and acts only on the repository and the paths that it is given."""
+
+import pytest
+
+from lockwarden.core.workspace.user_git import GitCommandError, UserGit, as_literal_path
+
+
+def add_hook(work, name, script):
+    work.write(f".git/hooks/{name}", f"#!/bin/sh\n{script}\n".encode()).chmod(0o755)
+
+
+def test_failing_hook_stops_the_command_unless_hooks_are_off(work, capfd):
+    add_hook(work, "pre-commit", "echo 'not today' >&2; exit 1")
+    git = UserGit(directory=work.folder, environ=work.environ)
+    with pytest.raises(GitCommandError):
+        git.run("commit", "--allow-empty", "-m", "First")
+    assert "not today" in capfd.readouterr().err
+    git.run("commit", "--allow-empty", "-m", "Second", runs_hooks=False)
+    assert git.read("log", "--format=%s") == "Second"
+
+
+def test_variables_of_the_shell_change_neither_the_repository_nor_a_path(home, work):
+    other = home.init("other")
+    work.write("a*.tf", b"")
+    work.write("another.tf", b"")
+    variables = {"GIT_DIR": str(other.folder / ".git"), "GIT_LITERAL_PATHSPECS": "1"}
+    UserGit(directory=work.folder, environ=work.environ | variables).run("add", "--", as_literal_path("a*.tf"))
+    assert (work.git("ls-files"), other.git("ls-files")) == ("a*.tf", "")
