@@ -5,6 +5,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+from builders.pairwise import list_spare_cases
 from builders.thorough import THOROUGH
 
 QUICK_TESTS = ("tests/end_to_end/smoke", "tests/snapshots", "tests/unit")
@@ -44,6 +45,7 @@ def pytest_collection_modifyitems(config, items):
     if THOROUGH:
         return
 
+    _thin_tables(items)
     deselected = [item for item in items if item.get_closest_marker("thorough")]
     items[:] = [item for item in items if not item.get_closest_marker("thorough")]
     if hidden := _list_functions(deselected) - _list_functions(items):
@@ -51,5 +53,20 @@ def pytest_collection_modifyitems(config, items):
     config.hook.pytest_deselected(items=deselected)
 
 
+def _thin_tables(items):
+    """Leave the spare cases of each table that is marked `pairwise` to the thorough run."""
+    tables = {}
+    for item in items:
+        if item.get_closest_marker("pairwise"):
+            tables.setdefault(_name_function(item), []).append(item)
+    for table in tables.values():
+        for item in list_spare_cases(table, always=table[0].get_closest_marker("pairwise").kwargs):
+            item.add_marker(pytest.mark.thorough)
+
+
 def _list_functions(items):
-    return {item.nodeid.partition("[")[0] for item in items}
+    return set(map(_name_function, items))
+
+
+def _name_function(item):
+    return item.nodeid.partition("[")[0]
