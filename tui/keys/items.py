@@ -99,8 +99,9 @@ def _collect_keys(reviews: Sequence[Review]) -> list[ListedKey]:
     scopes: defaultdict[str, list[PolicyScope]] = defaultdict(list)
     for (policy, proposed), governed in by_policy.items():
         entries = tuple(entry for review in governed for entry in review.lock_file.entries)
+        contexts = tuple(review.context for review in governed)
         for use in collect_key_uses(map(governed[0].context.merge_keys, _list_audits(governed))):
-            scopes[use.key.fingerprint].append(PolicyScope(policy, use, proposed, entries))
+            scopes[use.key.fingerprint].append(PolicyScope(policy, use, proposed, entries, contexts))
 
     keys = []
     for key_scopes in scopes.values():

@@ -10,11 +10,13 @@ from lockwarden.core.authentication.keys.signing_keys import KeySeen
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses, list_signer_fingerprints
+from lockwarden.core.review.signers.newer_pins import name_branch_with_pin
 from lockwarden.core.review.signers.trusted_keys import KeyKind, KeyStanding, get_key_standing, get_locked_standing
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
+from lockwarden.core.values import Severity
 from lockwarden.tui.keys.render import format_date
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
-from lockwarden.tui.render.styles import KEY_KINDS
+from lockwarden.tui.render.styles import KEY_KINDS, SEVERITIES
 from lockwarden.tui.render.text import render_plain
 
 _LABELS: Final = ("", "Fingerprint", "Policy", "Claimed owner", "Created", "Expires")
@@ -89,12 +91,15 @@ def _describe(column: _Column, review: Review, provider: ProviderReview) -> list
         created = format_date(key.created)
         expires = format_date(key.expires) if key.expires else "never"
     standing = _get_standing(column.fingerprint, review, provider)
-    indicator = KEY_KINDS[standing.kind]
+    indicator, status = KEY_KINDS[standing.kind], _STANDINGS.get(standing.kind, standing.text)
+    branch = name_branch_with_pin([review.context], provider.address, column.fingerprint)
+    if standing.kind is KeyKind.NOT_PINNED and branch:
+        indicator, status = SEVERITIES[Severity.WARNING], f"pinned on {branch}"
     digits = format_fingerprint(column.fingerprint)
     return [
         render_plain(column.title, "bold"),
         Content("\n").join(map(render_plain, (digits[:_HALF_FINGERPRINT], digits[_HALF_FINGERPRINT + 1 :]))),
-        render_plain(f"{indicator.glyph} {_STANDINGS.get(standing.kind, standing.text)}", indicator.style),
+        render_plain(f"{indicator.glyph} {status}", indicator.style),
         render_plain(owner),
         render_plain(created),
         render_plain(expires),

@@ -1,12 +1,14 @@
-"""Limit `fix` to one section of the list, so that repairing a change does not rewrite the rest of the repository."""
+"""Limit `fix` to one section or row of the list, so that it does not rewrite the rest of the repository."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from lockwarden.core.commands.loading.state import Selection
 from lockwarden.core.commands.repair_plans.model import EntryFix, FixedFile
+from lockwarden.core.reports.model.release_groups import RootEntry
+from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import Action
 from lockwarden.core.values.hints import suggests
 from lockwarden.core.workspace.layout.roots import resolve_path
@@ -50,3 +52,20 @@ def iter_fixable_roots(overview: Overview, section: Section | None) -> Iterator[
     for problem in overview.summarize_section(section).problems:
         if problem.release is None and suggests(problem.concern.hint, Action.FIX):
             yield from problem.paths
+
+
+def list_row_lock_files(view: View, locked: LockedProvider) -> tuple[str, ...]:
+    """Return the lock files of the selected row that have this release. A filter hides the others from the user."""
+    entries = () if view.row is None else view.row.entries
+    return _list_lock_files(entries, locked) or (str(view.files.current),)
+
+
+def list_release_lock_files(view: View, locked: LockedProvider) -> tuple[str, ...]:
+    """Return the lock files that have this release, whether or not the change has edited their entries."""
+    return _list_lock_files((entry for group in view.overview.groups for entry in group.entries), locked)
+
+
+def _list_lock_files(entries: Iterable[RootEntry], locked: LockedProvider) -> tuple[str, ...]:
+    release = (locked.address, locked.version)
+    kept = (entry for entry in entries if entry.provider is not None)
+    return tuple(entry.path for entry in kept if (entry.key.address, entry.key.version) == release)

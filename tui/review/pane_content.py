@@ -14,7 +14,15 @@ from lockwarden.tui.mirrors.subject import omit_repeated_mismatches
 from lockwarden.tui.render import explanation
 from lockwarden.tui.render.entry_diffs import render_inline_diffs
 from lockwarden.tui.render.explanation import Situation
-from lockwarden.tui.render.facts import Fact, Place, list_cautions, list_facts, list_notes, render_facts
+from lockwarden.tui.render.facts import (
+    Fact,
+    Place,
+    list_cautions,
+    list_facts,
+    list_hash_commits,
+    list_notes,
+    render_facts,
+)
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.root_names import name_root
@@ -32,6 +40,7 @@ _REASON_LINES: Final = 2
 _MAX_NAMED_ROOTS: Final = 3
 _MIN_EXPLANATION_LINES: Final = 4
 _MIN_FOCUSED_EXPLANATION_LINES: Final = 2
+_MAX_COMMIT_LINES: Final = 6
 _MIN_TAB_LINES: Final = 3
 """The hash table's header and its first two hashes."""
 _MIN_HASHES: Final = 6
@@ -48,10 +57,11 @@ class PaneContent(NamedTuple):
 
 
 def measure_essentials(view: View, situation: Situation, width: int) -> int:
-    """Return the number of lines for the first problem, the names of the others, and the first hashes."""
+    """Return the number of lines for the first problem, the names of the others, the commit and the first hashes."""
     hashes = _MIN_FOCUSED_HASHES if view.state.is_hash_focused else _MIN_HASHES
     problems = _render_problems(view, situation, width, 0)
-    return len(problems) + _measure_cautions(view, width) + _measure_table(view, hashes)
+    commits = _render_commits(view, width)
+    return len(problems) + len(commits) + _measure_cautions(view, width) + _measure_table(view, hashes)
 
 
 def lay_out_pane(view: View, situation: Situation, width: int, height: int) -> PaneContent:
@@ -65,22 +75,32 @@ def lay_out_pane(view: View, situation: Situation, width: int, height: int) -> P
     else:
         room = height - _measure_table(view, _MIN_FOCUSED_HASHES)
 
-    problems = _render_problems(view, situation, width, room - _measure_cautions(view, width))
+    commits = _render_commits(view, width)
+    problems = _render_problems(view, situation, width, room - len(commits) - _measure_cautions(view, width))
     facts = list(_list_facts(view))
     if view.state.tab is Tab.HASHES:
         facts = _drop_repeats(facts, view)
         other_facts = render_facts((fact for fact in facts if Place.DIFF not in fact.also_in), width)
-        above = (*problems, *other_facts, _BLANK)
+        above = (*problems, *commits, *other_facts, _BLANK)
         if diff := _fit_diff(view, width, height - len(above)):
             return PaneContent(above, diff)
 
-    lines = problems + render_facts(facts, width, room - len(problems))
-    if is_above_table and len(lines) < room:
-        lines.append(_BLANK)
+    limit = max(_MIN_EXPLANATION_LINES, height - _MIN_TAB_LINES - len(commits))
     # The user has moved to the table to decide about the hashes, so they keep their room.
     if view.state.is_hash_focused:
-        return PaneContent(_cut(lines, max(_MIN_FOCUSED_EXPLANATION_LINES, room)))
-    return PaneContent(_cut(lines, max(_MIN_EXPLANATION_LINES, height - _MIN_TAB_LINES)))
+        limit = max(_MIN_FOCUSED_EXPLANATION_LINES, room - len(commits))
+    lines = [*_cut(problems, limit), *commits]
+    lines += render_facts(facts, width, room - len(lines))
+    if is_above_table and len(lines) < room:
+        lines.append(_BLANK)
+    return PaneContent(tuple(lines))
+
+
+def _render_commits(view: View, width: int) -> list[Content]:
+    """The commit that added a failing hash says more than another row of confirmed hashes, so it is always shown."""
+    if view.review is None or view.provider is None or view.state.tab is not Tab.HASHES:
+        return []
+    return render_facts(list_hash_commits(view.review, view.provider), width, _MAX_COMMIT_LINES)
 
 
 def _measure_table(view: View, max_hashes: int | None = None) -> int:
@@ -144,7 +164,7 @@ def _render_problems(view: View, situation: Situation, width: int, max_lines: in
 
 
 def _drop_repeats(facts: Sequence[Fact], view: View) -> list[Fact]:
-    shown = {Place.HASH_TABLE}
+    shown = {Place.HASH_TABLE, Place.BELOW_PROBLEMS}
     if view.row is not None and view.row.group is not None and len(view.row.group.old_versions) == 1:
         shown.add(Place.RELEASE_ROW)
     return [fact for fact in facts if shown.isdisjoint(fact.also_in)]

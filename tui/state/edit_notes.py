@@ -97,6 +97,8 @@ def describe_rule_problem(problem: Problem) -> Concern:
     concern = convert_problem(problem)
     if problem.code is ProblemCode.POLICY_WEAKENED:
         return concern
+    if problem.code is ProblemCode.APPROVAL_ADDED:
+        return replace(concern, phrase="adds an approval")
     return replace(concern, phrase=problem.message)
 
 

@@ -43,6 +43,8 @@ class HashCounts(Struct, frozen=True, kw_only=True):
     """Unlike in the other counts, a hash that several lock files share counts once."""
     approved_files: int = 0
     """In a sum of entries, the number of lock files with an approved hash."""
+    approved_repeats: int = 0
+    """In a sum of entries, how often further lock files have one of the `approved` hashes."""
 
     @property
     def caveats(self) -> tuple[str, ...]:
@@ -63,6 +65,13 @@ class HashCounts(Struct, frozen=True, kw_only=True):
             text += f" in {format_count(self.approved_files, 'lock file')}"
         return text
 
+    def describe_approved_share(self) -> str:
+        """Return text such as "6 approved hashes (2 distinct)", which adds up to `total` with the other counts."""
+        text = format_count(self.approved + self.approved_repeats, "approved hash", "approved hashes")
+        if self.approved_repeats:
+            text += f" ({self.approved:,} distinct)"
+        return text
+
     def describe(self) -> str:
         """Return text such as "all 14 hashes confirmed (3 only registry-reported)"."""
         hashes = format_count(self.total, "hash", "hashes")
@@ -75,7 +84,7 @@ class HashCounts(Struct, frozen=True, kw_only=True):
         if self.reported:
             text += f" ({self.reported:,} only registry-reported)"
         if self.approved:
-            text += f", {self.describe_approved()}"
+            text += f", {self.describe_approved_share()}"
         return text
 
 

@@ -114,7 +114,7 @@ def _report_missed_ban(ban: MissedBan, options: RepeatedOptions) -> Problem:
 
 
 def describe_edit(edit: RuleEdit, base: str, *, is_merged: bool = False) -> Iterator[Problem]:
-    """Yield a warning if the file is weaker or pins a key, and a note with its other changes."""
+    """Yield a warning if the file is weaker, pins a key or approves a new hash, and a note with its other changes."""
     if edit.old_error:
         yield Problem(
             code=ProblemCode.POLICY_WEAKENED,
@@ -134,11 +134,17 @@ def describe_edit(edit: RuleEdit, base: str, *, is_merged: bool = False) -> Iter
     if pins:
         message = f"this change adds a pin to {edit.path}"
         yield _report_changes(ProblemCode.KEY_PINNED, Severity.WARNING, message, edit, pins)
+    # Once an approval is merged, its package passes without a warning. So this is the one moment to review it.
+    approvals = [change for change in edit.changes if change.is_new_approval and not is_merged]
+    if approvals:
+        message = f"this change adds an approval to {edit.path}"
+        yield _report_changes(ProblemCode.APPROVAL_ADDED, Severity.WARNING, message, edit, approvals)
 
     code = ProblemCode.APPROVALS_PROPOSED
     if edit.is_policy:
         code = ProblemCode.POLICY_PROPOSED
-    others = [change for change in edit.changes if not change.is_weaker and change not in pins]
+    reported = {*weaker, *pins, *approvals}
+    others = [change for change in edit.changes if change not in reported]
     yield _report_changes(code, Severity.NOTE, _name_edit(edit), edit, others)
 
 

@@ -218,12 +218,15 @@ def _add_up_counts(variants: Sequence[Variant]) -> HashCounts:
         left_to_ci += counts.left_to_ci * entries
     # One approval covers a hash in every root, so a sum would overstate what was approved.
     approved = [variant for variant in variants if variant.summary.counts.approved]
+    distinct = len(collect_approved_hashes(variant.entries[0].provider for variant in approved))
+    locked = sum(variant.summary.counts.approved * len(variant.entries) for variant in approved)
     return HashCounts(
         total=total,
         confirmed=confirmed,
         reported=reported,
         left_to_ci=left_to_ci,
-        approved=len(collect_approved_hashes(variant.entries[0].provider for variant in approved)),
+        approved=distinct,
+        approved_repeats=locked - distinct,
         approved_files=len({path for variant in approved for path in variant.paths}),
     )
 

@@ -125,6 +125,7 @@ def compare_approvals(old: Approvals, new: Approvals) -> Iterator[RuleChange]:
             yield RuleChange(
                 text=f"{_name_release(record)}: {record.by} approves {hashes} until {record.expires_on}: "
                 f"{record.reason}",
+                is_new_approval=not _is_renewal(record, old),
                 hint="confirm each new approval with its author",
                 new_rule=Rule(record.path, record.line),
             )
@@ -132,6 +133,16 @@ def compare_approvals(old: Approvals, new: Approvals) -> Iterator[RuleChange]:
         if normalize_approval(record) not in new_records:
             text = f"{_name_release(record)}: the approval by {record.by} is removed"
             yield RuleChange(text=text, old_rule=Rule(record.path, record.line))
+
+
+def _is_renewal(record: Approval, old: Approvals) -> bool:
+    """Return whether the old file has approved each hash for the same release and platform, even if that expired."""
+    approved: set[Hash] = set()
+    for earlier in old.records:
+        is_same_release = (earlier.address, earlier.version) == (record.address, record.version)
+        if is_same_release and earlier.platform in {None, record.platform}:
+            approved |= earlier.hashes
+    return record.hashes <= approved
 
 
 def _name_release(record: Approval) -> str:

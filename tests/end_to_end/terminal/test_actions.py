@@ -86,6 +86,47 @@ def test_version_is_chosen_for_every_root_of_the_release(repository: LiveReposit
     repository.open(scenario)
 
 
+@pytest.mark.parametrize(("keys", "network"), [((), "old"), (("a",), "newest")])
+def test_filter_limits_the_upgrade_unless_all_roots_are_chosen(repository: LiveRepository, keys, network) -> None:
+    project = repository.project
+
+    async def scenario(d: Driver) -> None:
+        await d.apply_filter("billing")
+        await d.press("u")
+        await d.reach(VersionPickerScreen)
+        await d.until_shown("for billing", "All 2 roots")
+        for key in keys:
+            await d.press(key)
+            await d.until_shown("for 2 roots")
+        await open_preview(d, "enter")
+        await confirm(d)
+        assert project.read_lock("billing") == project.render("newest")
+        assert project.read_lock("network") == project.render(network)
+
+    repository.open(scenario)
+
+
+def test_key_tab_names_the_branch_that_has_the_pin(repository: LiveRepository) -> None:
+    project = repository.project
+    repository.pin("old")
+    project.commit()
+    repository.git("branch", "bot")
+    repository.pin("old", "new, other key")
+    project.commit()
+    repository.git("switch", "bot")
+    repository.lock("billing", "new, other key")
+    project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.select(WIDGET, BILLING)
+        await d.press("3")
+        await d.until_shown("which main already pins", "pinned on main", "main already pins this key")
+        assert "different key" not in d.prose
+        assert "key-changed" in d.codes
+
+    repository.open(scenario, base="main", size=(140, 50))
+
+
 def test_root_that_shares_the_constraint_moves_too_from_another_release(project: Project) -> None:
     repository = LiveRepository.create(project, "old", "new", "newest")
     repository.add_root("storage")

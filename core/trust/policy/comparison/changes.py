@@ -10,6 +10,8 @@ class RuleChange(Struct, frozen=True, kw_only=True):
     is_weaker: bool = False
     """Whether the new rules accept or hide more. A new GPG pin or approval is not counted here."""
     is_new_pin: bool = False
+    is_new_approval: bool = False
+    """False for a renewal."""
     hint: str = ""
     new_rule: Rule | None = None
     """The block that causes the difference."""

@@ -3,6 +3,7 @@
 from builders.tables import table
 from msgspec.structs import replace
 
+from lockwarden.core.reports.model.rule_problems import describe_edit
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.rule_comparison import RootOutcome, RuleComparison, RuleEdit, compare_approvals
 from lockwarden.core.trust.approvals.read import read_approvals
@@ -57,3 +58,30 @@ def test_extended_approval_is_listed_and_a_moved_one_is_not() -> None:
     added, removed = compare("\n" + APPROVAL.replace("2027", "2028"))
     assert (added.new_rule.line, removed.old_rule.line) == (2, 1)
     assert all(fact in added.text for fact in (H1, "Ada", "2028-01-31", "own build"))
+
+
+OTHER_H1 = H1.replace("47DE", "AAAA")
+FOR_LINUX = APPROVAL.replace("  reason", '  platform = "linux_amd64"\n  reason')
+
+
+@table(
+    ("old", "new", "is_new"),
+    [
+        ("", APPROVAL, True),
+        (APPROVAL, APPROVAL.replace("2027", "2028"), False),
+        (APPROVAL, FOR_LINUX, False),
+        (FOR_LINUX, APPROVAL, True),
+        (APPROVAL, APPROVAL.replace(H1, f'{H1}", "{OTHER_H1}'), True),
+        (APPROVAL, APPROVAL.replace("1.2.3", "1.2.4"), True),
+        (APPROVAL, APPROVAL.replace("widget", "gauge"), True),
+    ],
+)
+def test_only_a_renewal_is_no_new_approval(old: str, new: str, is_new: bool) -> None:
+    added, *removed = compare_approvals(*(read_approvals(text.encode(), path="approvals") for text in (old, new)))
+    assert added.is_new_approval is is_new
+    assert not any(change.is_new_approval for change in removed)
+
+    edit = RuleEdit(is_policy=False, path="approvals", old_path="approvals", changes=(added,))
+    warnings = [problem.code for problem in describe_edit(edit, "main") if problem.severity == "warning"]
+    assert warnings == (["approval-added"] if is_new else [])
+    assert [problem.severity for problem in describe_edit(edit, "main", is_merged=True)] == ["note"]

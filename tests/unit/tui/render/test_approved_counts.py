@@ -1,4 +1,4 @@
-"""The header and the reports count an approved hash once, however many roots lock it."""
+"""The header and the reports count an approved hash once, unless they add it to the confirmed hashes of all roots."""
 
 import pytest
 from builders.organisations import organisation, repository
@@ -32,13 +32,16 @@ def lock_own_builds(platforms_by_root):
         ([[AMD]], "1 approved hash"),
     ],
 )
-def test_every_output_has_the_same_count(platforms_by_root, text):
+def test_approved_hash_counts_once_except_in_a_sum(platforms_by_root, text):
     files = lock_own_builds(platforms_by_root)
     assert list_results(OverviewBuilder().build(files))[0].endswith(f"({text})")
 
     result = organisation(repository("infra", {review.lock_file.path: review for review in iter_reviews(files)}))
     conclusion = build_conclusion(result.run, summarize_run(result.run), result.exit_code).text
-    assert f" {text}." in conclusion
+    # Beside the number of confirmed hashes, each lock file counts, so that the numbers add up.
+    counts = summarize_run(result.run).counts
+    assert f"Accepted {counts.total - counts.confirmed} approved" in conclusion
+    assert f"{counts.total} hashes confirmed, {counts.total - counts.confirmed} approved" in counts.describe()
     assert "unexplained" not in conclusion
 
     (row,) = OrganisationTables(result=result).repositories

@@ -16,10 +16,13 @@ from fakes.repositories import (
     open_roots,
     select_provider,
 )
+from msgspec.structs import replace
 
+from lockwarden.core.review.model.hash_commits import HashCommit
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.review.pane_content import lay_out_pane
 from lockwarden.tui.state.progress import Phase
+from lockwarden.tui.state.review_state import Pane
 
 
 def lay_out(root: Root, height: int = 36) -> tuple[str, str]:
@@ -74,3 +77,15 @@ def test_mismatch_is_stated_once_with_its_key(locked):
         assert "Press C" in problem
         assert "administrator" not in problem
         assert lines[lines.index(problem) + 1].startswith("Caution")
+
+
+@pytest.mark.parametrize("height", [9, 11, 14, 36])
+@pytest.mark.parametrize("pane", [Pane.LIST, Pane.DETAIL])
+def test_commit_of_a_failing_hash_is_shown_once_at_any_height(height, pane):
+    view = select_provider(build_view(audit_roots({"a": Root(entry(WIDGET, PLANTED))})), WIDGET.address)
+    commit = HashCommit(id="1" * 40, authored=None, author="Eve", subject="Update the lock file")
+    review = replace(view.review, hash_commits={(WIDGET.address, PLANTED): commit})
+    view = replace(view, session=replace(view.session, review=review), state=replace(view.state, pane=pane))
+    lines = [line.plain for line in lay_out_pane(view, Situation(), 76, height).explanation]
+    assert sum("111111111111" in line for line in lines) == 1
+    assert len(lines) <= height - 3
