@@ -1,8 +1,6 @@
-"""Give the TUI the facts that `lock` and `check` get from the rest of the repository and from its history."""
+"""Give the TUI the facts that `lock` gets from the rest of the repository and from its history."""
 
-import asyncio
 from collections.abc import Sequence
-from contextlib import suppress
 from functools import partial
 
 from lockwarden.core.audit.plan import apply_session_choice
@@ -11,11 +9,9 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.authentication.evidence.events import ignore_event
-from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.review import Review, SelectPackages
 from lockwarden.core.terraform.configuration.inputs.downloads import DownloadedModules
 from lockwarden.core.terraform.lockfile.model import LockFile
-from lockwarden.core.values.errors import UnknownRevisionError
 
 
 class RepositoryOnDisk:
@@ -50,20 +46,6 @@ class RepositoryOnDisk:
 
         collector = EvidenceCollector(self._create_finder(self._options), opened)
         return await add_evidence(reviews, select, collector, self._choose(sources), self._runtime, ignore_event)
-
-    async def advise(self, reviews: Sequence[Review], sources: tuple[SourceSpec, ...], base: str) -> list[Review]:
-        from lockwarden.core.commands.advice.run import add_advice
-
-        options = self._choose(sources).with_base(base)
-        finder = self._create_finder(options)
-        results = (FileResult(path=review.lock_file.path, review=review) for review in reviews)
-        files = await asyncio.to_thread(add_advice, results, finder)
-        if any(review.adds_hashes for review in reviews):
-            from lockwarden.core.commands.check.added_replacements import check_added_packages
-
-            with suppress(UnknownRevisionError):  # There is no commit yet.
-                files = await check_added_packages(files, finder.with_base(base or "HEAD"), options, self._runtime)
-        return [file.review for file in files if file.review is not None]
 
     def _choose(self, sources: tuple[SourceSpec, ...]) -> AuditOptions:
         return apply_session_choice(self._options, self._runtime, sources, self._options.platforms)

@@ -15,6 +15,3 @@ def without_other_roots(review: Review) -> Review:
 class EmptyRepository:
     def read_evidence(self, reviews, *_):
         return list(map(without_other_roots, reviews))
-
-    async def advise(self, reviews, *_):
-        return list(reviews)

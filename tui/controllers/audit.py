@@ -30,14 +30,16 @@ from lockwarden.core.system.log import LOG, is_logging
 from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.text.amounts import format_size
+from lockwarden.tui.controllers.completion import complete_review
 from lockwarden.tui.controllers.updates import Update, Updater
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import find_expected_error, run_in_worker, wait_for_worker
 from lockwarden.tui.state import files as transitions
-from lockwarden.tui.state.advice import adopt_advice, can_compare_more
+from lockwarden.tui.state.advice import can_compare_more
 from lockwarden.tui.state.files import Files
+from lockwarden.tui.state.ports import LoadResult
 from lockwarden.tui.state.progress import Phase
 
 _MIN_REDRAW_SECONDS: Final = 0.1
@@ -70,6 +72,8 @@ class AuditController:
         """Token of the current audit. Events from superseded audits are ignored."""
         self._worker: Worker[None] | None = None
         self._advice_worker: Worker[None] | None = None
+        self.loaded = LoadResult()
+        """The load that the files come from."""
         self.started_at: datetime | None = None
         """Start time of the latest audit."""
         self._tracker: ProgressTracker | None = None
@@ -165,9 +169,8 @@ class AuditController:
         app = self._app
         try:
             while True:
-                reviews = list(transitions.iter_reviews(app.files))
-                advised = await app.setup.repository.advise(reviews, app.session.sources, app.session.base)
-                await self._updater.apply(partial(adopt_advice, reviews=reviews, advised=advised))
+                add_results = await complete_review(app.files, self.loaded, app.setup, compares_rules=False)
+                await self._updater.apply(add_results)
                 # A file may have been evaluated again meanwhile.
                 if not can_compare_more(app.files):
                     return

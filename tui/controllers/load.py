@@ -15,15 +15,16 @@ from lockwarden.core.review.model.rule_comparison import RuleComparison
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.controllers.audit import AuditController
+from lockwarden.tui.controllers.completion import complete_review
 from lockwarden.tui.controllers.updates import Transition, Update, Updater
 from lockwarden.tui.screens.choice import RELOAD, ChoiceScreen
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.files import Files, Freshness, restart_audit, resume_audit, with_sessions
-from lockwarden.tui.state.ports import CheckRules, LoadRequest, LoadResult, ReviewSetup, WeighChange
+from lockwarden.tui.state.ports import LoadRequest, LoadResult, ReviewSetup
 from lockwarden.tui.state.reloading import apply_load, needs_new_audit
-from lockwarden.tui.state.rule_review import with_rule_outcomes, with_weighed_result
+from lockwarden.tui.state.rule_review import with_rule_outcomes
 from lockwarden.tui.state.session import count_unsaved_decisions
 
 _RULES_GROUP: Final = "rules"
@@ -188,32 +189,34 @@ class LoadController:
             self._audits.begin(_mark_current(update))
             return
         self._updater.show(_mark_current(update))
-        if is_new:
+        # An edit to a possible root changes no row until the steps after the audit have looked at it.
+        if is_new or update.files.selection.base:
             self._audits.refresh_advice()
 
     def _adopt(self, loaded: LoadResult) -> None:
         self._has_changed = loaded.has_changed
         self._has_asked = False
+        if loaded.state is not None:  # After an error, the files keep their earlier reviews.
+            self._audits.loaded = loaded
         self._host.workers.cancel_group(self._host, _RULES_GROUP)
-        if loaded.check_rules is not None and loaded.state is not None and loaded.state.rules is not None:
-            compare = partial(self._compare_rules, loaded.state.rules, loaded.check_rules, loaded.weigh_change)
-            run_in_worker(self._host, compare, group=_RULES_GROUP)
+        if loaded.rules_to_compare is not None:
+            run_in_worker(self._host, partial(self._compare_rules, loaded, loaded.rules_to_compare), group=_RULES_GROUP)
 
-    async def _compare_rules(self, rules: RuleComparison, check_rules: CheckRules, weigh: WeighChange | None) -> None:
-        # The review comes first. It also downloads most of the packages that the comparison needs.
-        await self._audits.wait()
-        app, session, weighed = self._app, self._app.session, None
-        # The result line then says that no root was checked. The review itself reports such an error.
-        with suppress(LockwardenError):
-            rules = await check_rules(session.sources, session.platforms)
-            if weigh is not None:
-                from lockwarden.tui.render.run_result import build_run_result
-
-                await self._audits.wait()  # The user may have started another audit meanwhile.
-                change = build_run_result(with_rule_outcomes(app.files, rules), app.setup)
-                weighed = await weigh(change, session.sources, session.platforms)
-        files = with_rule_outcomes(app.files, rules)
-        app.show(files if weighed is None else with_weighed_result(files, weighed))
+    async def _compare_rules(self, loaded: LoadResult, rules: RuleComparison) -> None:
+        app = self._app
+        while True:
+            # The review comes first. It also downloads most of the packages that the comparison needs.
+            await self._audits.wait()
+            audited = app.files
+            try:
+                add_results = await complete_review(audited, loaded, app.setup)
+            except LockwardenError, OSError:
+                # The result line then says that no root was checked. The review itself reports such an error.
+                add_results = partial(with_rule_outcomes, rules=rules)
+            has_new_audit = app.files.progress is not audited.progress
+            if not has_new_audit:
+                break
+        app.show(add_results(app.files))
 
     def _set_freshness(self, freshness: Freshness) -> None:
         self._app.show(replace(self._app.files, freshness=freshness, loading=""))

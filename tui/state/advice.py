@@ -1,12 +1,16 @@
-"""Add the advice from Git, and the comparison with the other roots, to finished reviews."""
+"""Add the results of the steps after the audit, such as the advice from Git and the comparison with other roots."""
 
 from collections.abc import Sequence
+from pathlib import Path
+from types import MappingProxyType
 
 from msgspec.structs import replace
 
+from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.model.context import HintFacts
 from lockwarden.core.review.review import Review
 from lockwarden.tui.state.files import Files, with_sessions
+from lockwarden.tui.state.session import Session
 
 
 def adopt_advice(files: Files, reviews: Sequence[Review], advised: Sequence[Review]) -> Files:
@@ -23,6 +27,26 @@ def adopt_advice(files: Files, reviews: Sequence[Review], advised: Sequence[Revi
         if is_current and _is_audited(old):
             compared.add(path)
     return replace(with_sessions(files, changed), uncompared=files.uncompared - compared)
+
+
+def adopt_possible_roots(files: Files, roots: Sequence[FileResult]) -> Files:
+    """Replace the rows of the possible roots. A reload keeps them until then, so that they do not flicker."""
+    old = {path: session.unlocked_root for path, session in files.sessions.items() if session.is_possible_root}
+    others = {path: session for path, session in files.sessions.items() if path not in old}
+    new = {Path(root.lock_path): root for root in roots if Path(root.lock_path) not in others}
+    if new == old:
+        return files
+    current = files.sessions[files.current]
+    blank = Session(
+        sources=current.sources, platforms=current.platforms, base=current.base, uses_base_rules=current.uses_base_rules
+    )
+    sessions = others | {path: replace(blank, unlocked_root=root, is_possible_root=True) for path, root in new.items()}
+    return replace(
+        files,
+        sessions=MappingProxyType(sessions),
+        current=files.current if files.current in sessions else next(iter(sessions)),
+        root_count=files.root_count + len(new) - len(old),
+    )
 
 
 def can_compare_more(files: Files) -> bool:

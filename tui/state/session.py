@@ -47,6 +47,8 @@ class Session(Struct, frozen=True, kw_only=True):
     """See `LoadResult.sources`."""
     unlocked_root: FileResult | None = None
     """Set if this is a root without a lock file."""
+    is_possible_root: bool = False
+    """Whether `unlocked_root` may be a module. Only the steps after the audit find such a directory."""
     edit: EditedFile | None = None
     """Set if this is a deleted lock file, or an edited policy, approvals file or module lock."""
     rule_problems: tuple[Problem, ...] = ()

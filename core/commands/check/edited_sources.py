@@ -11,6 +11,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.authentication.evidence.source_answers import Outcome
+from lockwarden.core.commands.check.late_findings import add_late_findings
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
@@ -36,8 +37,7 @@ def report_edited_sources(result: RunResult, base: AutomaticBase, finder: Contex
             return file
         used = sorted(edited.intersection(_iter_sources_of_new_hashes(review)))
         problems = (*for_all, *(_report_mirror(directory, Path(file.path), base, finder) for directory in used))
-        context = replace(review.context, problems=(*review.context.problems, *problems))
-        return replace(file, review=replace(review, context=context))
+        return replace(file, review=add_late_findings(review, *problems))
 
     return replace(result, files=tuple(map(mark, result.files)))
 

@@ -16,6 +16,7 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.module_plan import LockCheck
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.commands.check.check_run import CheckRun, StepRunner
+from lockwarden.core.commands.check.completion import complete_result
 from lockwarden.core.commands.check.plan import CheckPlan
 from lockwarden.core.commands.check.watched_audit import WatchedAudit
 from lockwarden.core.commands.loading.state import (
@@ -27,7 +28,6 @@ from lockwarden.core.commands.loading.state import (
     open_change,
 )
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.runs.skipped_entries import skip_inherited_entries
 from lockwarden.core.system.shared_reads import SharedReads
 from lockwarden.core.workspace.discovery.lock_files import LoadedFiles, LoadedLockFile
@@ -78,21 +78,8 @@ def _run_steps(plan: CheckPlan, run: CheckRun, *, skipped_copies: frozenset[tupl
 
     # 4. Compare each lock file with its configuration, and look for roots that have none.
     result = _add_configurations(result, audit.compare_configurations())
-    result = _add_possible_roots(result, state, finder, options, runtime, run_step)
-    result = _advise_from_git(result, finder)
 
-    # 5. Compare the packages that the change adds with the other lock files at the base.
-    if any(review.adds_hashes for review in result.reviews):
-        from lockwarden.core.commands.check.added_replacements import check_added_packages
-
-        files = run_step(partial(check_added_packages, result.files, finder, options), runtime)
-        result = replace(result, files=files)
-        if options.automatic_base is not None:
-            from lockwarden.core.commands.check.edited_sources import report_edited_sources
-
-            result = report_edited_sources(result, options.automatic_base, finder)
-
-    # 6. Resolve the module sources and compare them with the module locks.
+    # 5. Resolve the module sources and compare them with the module locks.
     if modules is not None:
         from lockwarden.core.audit.modules.check import check_modules
         from lockwarden.core.commands.check.source_lines import read_error_lines
@@ -100,11 +87,10 @@ def _run_steps(plan: CheckPlan, run: CheckRun, *, skipped_copies: frozenset[tupl
         review = run_step(partial(check_modules, modules, fetched, options), runtime)
         result = replace(result, modules=review, error_lines=read_error_lines(review.listings))
 
-    # 7. If the change edits the rules, check the roots that they govern under the old and the new rules.
+    # 6. Add the findings that need the finished audit, and compare the edited rules. The TUI takes this step too.
     if rules is not None:
-        from lockwarden.core.commands.check.rule_comparison import add_outcomes
-
-        result = result.with_rules(run_step(partial(add_outcomes, rules, selection, finder, options), runtime))
+        result = result.with_rules(rules)
+    result = complete_result(result, state, finder, options, run)
     log_run_problems(result)
     return result
 
@@ -191,48 +177,6 @@ def _add_configurations(result: RunResult, state: LoadedState) -> RunResult:
         return result
     skipped_roots = len(state.affected.skipped)
     return replace(result, skipped_roots=skipped_roots, is_partial=skipped_roots > 0)
-
-
-def _add_possible_roots(
-    result: RunResult,
-    state: LoadedState,
-    finder: ContextFinder,
-    options: AuditOptions,
-    runtime: Runtime,
-    run_step: StepRunner,
-) -> RunResult:
-    if state.affected is None or not state.selection.recursive:
-        return result
-    from lockwarden.core.commands.check.possible_roots import check_possible_roots, load_possible_roots
-
-    roots = load_possible_roots(state, finder)
-    if not roots:
-        return result
-    warned = run_step(partial(check_possible_roots, roots, options), runtime)
-    return replace(result, unlocked_roots=(*result.unlocked_roots, *warned))
-
-
-def _advise_from_git(result: RunResult, finder: ContextFinder) -> RunResult:
-    """Add the advice that needs further Git commands. A check without findings or approvals runs none of them."""
-    if result.exit_code is ExitCode.OK:
-        # A warning's command must also name every root that reads the constraint.
-        if any(review.offers_constraint_edit(provider) for review in result.reviews for provider in review.providers):
-            from lockwarden.core.commands.repair_plans.constraints.edit_survey import review_edit_offers
-
-            result = replace(result, files=tuple(review_edit_offers(result.files, finder)))
-        if not any(review.context.approvals.records for review in result.reviews):
-            return result
-        from lockwarden.core.commands.advice.unmerged_approvals import mark_unmerged_approvals
-
-        return replace(result, files=mark_unmerged_approvals(result.files, finder))
-    from lockwarden.core.commands.advice.run import add_advice
-
-    files = add_advice(result.files, finder)
-    if finder.base:
-        from lockwarden.core.commands.check.restored_entries import note_restored_entries
-
-        files = tuple(note_restored_entries(file, finder) for file in files)
-    return replace(result, files=files)
 
 
 def _apply_context(state: LoadedState, file: FileResult, loaded: LoadedLockFile) -> FileResult:

@@ -50,9 +50,12 @@ def load_possible_roots(state: LoadedState, finder: ContextFinder) -> list[Possi
         return []
     model, affected, roots = finder.model, state.affected, []
 
+    def is_included(directory: Path) -> bool:
+        return state.selection.includes is None or state.selection.includes(directory)
+
     def is_edited(directory: Path) -> bool:
         with suppress(GitError):  # A path that Git cannot compare has an error of its own.
-            return affected.edits_root(directory)
+            return is_included(directory) and affected.edits_root(directory)
         return False
 
     for root in find_possible_roots(state.selection.paths, state.list_lock_paths(), finder, is_edited):

@@ -31,7 +31,8 @@ def note_restored_entries(file: FileResult, finder: ContextFinder) -> FileResult
         was_locked = not provider.entry.hash_set.isdisjoint(
             review.context.change.find_previously_locked(provider.entry)
         )
-        if was_locked and provider.exit_code is ExitCode.INCOMPLETE:
+        is_noted = any(problem.code is ProblemCode.ENTRY_RESTORED for problem in provider.problems)
+        if was_locked and not is_noted and provider.exit_code is ExitCode.INCOMPLETE:
             unverified.append(provider)
     if not unverified:
         return file

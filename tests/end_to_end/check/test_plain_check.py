@@ -26,8 +26,9 @@ from lockwarden import api
 from lockwarden.cli.interactive.launch import build_app
 from lockwarden.core.commands.commit_preview.commit_verdict import Answer
 from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.findings import collect_run_findings
 from lockwarden.tui.render.result_line import list_results, rate_result
-from lockwarden.tui.render.run_result import state_commit_verdict
+from lockwarden.tui.render.run_result import build_run_result, state_commit_verdict
 from lockwarden.tui.state.overview import OverviewBuilder
 
 JOB = {"CI": "true", "GITHUB_BASE_REF": "main"}
@@ -84,6 +85,26 @@ def read_header(team):
         return team.run(expected=None).code, ratings[0] <= Attention.INCOMPLETE
 
 
+def list_tui_codes(team, *options):
+    """Return the codes of the TUI's errors and warnings."""
+    findings = []
+
+    def run_app(app_options):
+        setup = build_app(app_options).setup
+        findings.extend(
+            item.finding for item in collect_run_findings(build_run_result(audit_in_tui_state(setup), setup))
+        )
+        return 0
+
+    with patch.multiple("lockwarden.cli.interactive.review", is_interactive=lambda: True, run_app=run_app):
+        team.run(*options)
+    return select_codes(findings)
+
+
+def select_codes(findings):
+    return {str(finding.code) for finding in findings if finding.severity != "note"}
+
+
 def upgrade(team):
     team.lock("dev", "new")
 
@@ -129,6 +150,9 @@ class Situation(NamedTuple):
     base: Callable[[Team], dict] = lambda _: {}
     needs_checkout: bool = False
     """Whether the checkout's rules decide. A named base never asks them, so the recipe may differ."""
+    warning: str = ""
+    other_codes: tuple[tuple[str, set[str]], ...] = ()
+    """The ways in whose errors and warnings differ from those of `check` on purpose."""
 
 
 SITUATIONS = {
@@ -141,8 +165,20 @@ SITUATIONS = {
     "swapped pin": Situation(swap_pin, "key-changed", pin_publisher),
     "deleted policy": Situation(delete_policy, "key-changed", pin_publisher),
     "hash that approves itself": Situation(approve_own_hash, "unexplained", lambda _: {POLICY: MIRROR}),
+    "possible root with a denied release": Situation(
+        lambda team: team.project.write({"envs/test/main.tf": require_widget("1.1.0")}),
+        base=lambda _: {POLICY: render_ban("1.1.0")},
+        warning="denial-unchecked",
+        other_codes=(("hook", set()),),  # It searches no directory.
+    ),
     "repaired policy": Situation(write_policy("# No ban\n"), base=ban_locked_release, needs_checkout=True),
-    "own ban": Situation(write_policy(render_ban("1.0.0")), "version-denied", needs_checkout=True),
+    "own ban": Situation(
+        write_policy(render_ban("1.0.0")),
+        "version-denied",
+        needs_checkout=True,
+        # The TUI's roots keep their comparison with the base, and the policy's row names those that fail.
+        other_codes=(("hook", {"roots-will-fail", "version-denied"}), ("TUI", {"roots-will-fail"})),
+    ),
 }
 
 
@@ -154,15 +190,19 @@ def test_every_way_to_check_gives_the_same_verdict(project, situation):
     expected = 1 if situation.code else 0
 
     plain, from_api = team.run("check", expected=expected), run_api(team)
-    results = [plain, run_job(team, expected=expected), run_hook_in_job(team, expected=expected)]
+    results = {"job": run_job(team, expected=expected), "hook": run_hook_in_job(team, expected=expected)}
     if not situation.needs_checkout:
-        results.append(team.review(expected=expected))
+        results["recipe"] = team.review(expected=expected)
 
     assert read_header(team) == (expected, bool(expected))
     assert (from_api.exit_code, from_api.automatic_base) == (expected, MAIN)
-    if situation.code:
-        assert situation.code in {finding.code for finding in from_api.findings}
-        assert all(situation.code in list_codes(result.out) for result in results)
+    codes = set(list_codes(plain.out))
+    assert codes >= {situation.code, situation.warning} - {""}
+    others = {name: set(list_codes(result.out)) for name, result in results.items()}
+    # A text report folds these hashes into the finding about their key.
+    folded = {"unexplained"} if situation.code == "key-changed" else set()
+    others |= {"API": select_codes(from_api.findings) - folded, "TUI": list_tui_codes(team) - folded}
+    assert others == dict.fromkeys(others, codes) | dict(situation.other_codes)
 
 
 class TestChoiceOfBase:
@@ -509,6 +549,7 @@ class TestCommittedMirror:
         team = start_branch(project)
         self.lock_from_mirror(team, "new")
         assert "source-edited" in list_codes(run_job(team, "--source=providers", "--source=direct", expected=0).out)
+        assert "source-edited" in list_tui_codes(team, "--source=providers", "--source=direct")
         team.review("--source=providers", expected=2)
 
     def test_pull_request_cannot_bring_its_own_mirror(self, project):

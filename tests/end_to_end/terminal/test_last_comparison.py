@@ -10,7 +10,7 @@ from end_to_end.support.tui.tui_state import audit_in_tui_state
 from fakes.driver import PATIENCE, Driver, drive
 from msgspec.structs import replace
 
-from lockwarden.cli.interactive.repository_facts import RepositoryOnDisk
+from lockwarden.cli.interactive.completion import Completion
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values.errors import ToolError
 from lockwarden.tui.app import LockwardenApp
@@ -28,16 +28,16 @@ class Comparison:
     def __init__(self, monkeypatch):
         self.may_start, self.is_waiting, self.error = asyncio.Event(), False, None
         self.may_start.set()
-        advise = RepositoryOnDisk.advise
+        complete = Completion.complete
 
-        async def advise_later(*arguments):
+        async def complete_later(*arguments):
             self.is_waiting = not self.may_start.is_set()
             await self.may_start.wait()
             if self.error is not None:
                 raise self.error
-            return await advise(*arguments)
+            return await complete(*arguments)
 
-        monkeypatch.setattr(RepositoryOnDisk, "advise", advise_later)
+        monkeypatch.setattr(Completion, "complete", complete_later)
 
 
 @pytest.fixture

@@ -13,13 +13,12 @@ from lockwarden.cli.interactive.launch import build_app
 from lockwarden.core.review.editing.bulk_decisions import accept_suggested
 from lockwarden.core.review.gate.new_packages import select_suggested
 from lockwarden.core.review.model.decisions import HashKey
-from lockwarden.tui.render.run_result import build_run_result, state_commit_verdict
+from lockwarden.tui.controllers.completion import complete_review
+from lockwarden.tui.render.run_result import state_commit_verdict
 from lockwarden.tui.state import files as transitions
-from lockwarden.tui.state.advice import adopt_advice
 from lockwarden.tui.state.ports import LoadRequest
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.reloading import apply_load, create_files
-from lockwarden.tui.state.rule_review import with_rule_outcomes, with_weighed_result
 
 
 def audit_in_tui_state(setup, **request) -> transitions.Files:
@@ -32,16 +31,8 @@ def audit_in_tui_state(setup, **request) -> transitions.Files:
         files = transitions.apply_events(files, settings, [event])
 
     asyncio.run(setup.audit(files.groups, setup.sources, setup.platforms, report))
-    reviews = list(transitions.iter_reviews(files))
-    files = adopt_advice(files, reviews, asyncio.run(setup.repository.advise(reviews, setup.sources, setup.base)))
     files = replace(transitions.end_audit(files, Phase.FINISHED), freshness=transitions.Freshness.CURRENT)
-    if loaded.check_rules is None:
-        return files
-    files = with_rule_outcomes(files, asyncio.run(loaded.check_rules(setup.sources, setup.platforms)))
-    if loaded.weigh_change is None:
-        return files
-    weighed = loaded.weigh_change(build_run_result(files, setup), setup.sources, setup.platforms)
-    return with_weighed_result(files, asyncio.run(weighed))
+    return asyncio.run(complete_review(files, loaded, setup))(files)
 
 
 def accept_all(setup, path: Path) -> transitions.Files:
