@@ -79,8 +79,9 @@ def _find_checkouts(paths: Sequence[str]) -> UntrustedPaths:
 
 
 def add_base(raw: RawOptions, paths: Sequence[str]) -> RawOptions:
-    """Choose the base of `check`. `bundle` must record the evidence for the same one."""
+    """Choose the base of `check`. `bundle` must record the evidence for the same one. Raises InputError."""
     if raw.base is not None:
+        check_named_base(raw.base, paths)
         return raw
     # Outside a pull request's job, these options keep their own default: HEAD, or an error.
     accepts_only_target = raw.affected_only or raw.changed_only or raw.fetch_known_modules
@@ -93,6 +94,22 @@ def add_base(raw: RawOptions, paths: Sequence[str]) -> RawOptions:
     if accepts_only_target and not is_target:
         return raw
     return replace(raw, automatic_base=base, has_no_change=base is None)
+
+
+def check_named_base(base: str, paths: Sequence[str]) -> None:
+    """Raise InputError if a pull request's job names its target, and the checkout shows that this is wrong."""
+    job = read_pull_request_job(get_environ())
+    if job is None or not job.is_target(base):
+        return
+    from lockwarden.core.workspace.git.named_targets import reject_named_target
+
+    checkouts = _find_checkouts(paths or (".",))
+    repositories = []
+    # With `--branch`, the job's own clone has supplied the base, whatever it has checked out.
+    for top in checkouts.lenders or checkouts.roots:
+        with suppress(InputError, ToolError):  # The check reports a repository that it needs and cannot open.
+            repositories.append(_open_repository(top, checkouts))
+    reject_named_target(job, repositories, checks_head=not checkouts.lenders)
 
 
 def _may_read_modules(raw: RawOptions) -> bool:

@@ -25,7 +25,8 @@ from lockwarden.core.workspace.git.branches import Branch, list_shared_branches
 from lockwarden.core.workspace.git.changes import ChangedPaths, list_committed_edits
 from lockwarden.core.workspace.git.executable import Git
 from lockwarden.core.workspace.git.job_checkouts import contains_head
-from lockwarden.core.workspace.git.job_targets import build_missing_target, find_target, is_checkout_of
+from lockwarden.core.workspace.git.job_faults import build_missing_target, is_checkout_of
+from lockwarden.core.workspace.git.job_targets import find_target
 from lockwarden.core.workspace.git.model import AutomaticBase, BaseKind
 from lockwarden.core.workspace.git.pull_request_jobs import (
     PullRequestJob,

@@ -1,23 +1,16 @@
-"""Read what a CI job has checked out and fetched. The GitHub Action shares `contains_head` with the check."""
+"""Read what a CI job has checked out, and from where."""
 
 import os
-from typing import Final, NamedTuple
+from typing import Final
 
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.git.executable import Git
-from lockwarden.core.workspace.git.merge_sides import find_git_directory
 from lockwarden.core.workspace.git.objects import OBJECT_ID, read_object
 from lockwarden.core.workspace.git.revisions import resolve_commit
 
 MAX_LATER_COMMITS: Final = 100
 """How many commits a job may have added on top of the pull request."""
 _OPERATION: Final = "read the job's checkout"
-
-
-class FetchedRef(NamedTuple):
-    id: str
-    branch: str
-    """Empty for a commit ID, a tag or another ref."""
 
 
 def contains_head(git: Git, head: str) -> bool:
@@ -54,21 +47,6 @@ def try_resolve(git: Git, revision: str) -> str:
         return resolve_commit(git, revision).id
     except GitError:
         return ""
-
-
-def list_last_fetch(git: Git) -> list[FetchedRef] | None:
-    """Return what the last `git fetch` has asked for, even if up to date, or None if none has run. Raises GitError."""
-    try:
-        listing = os.fsdecode((find_git_directory(git) / "FETCH_HEAD").read_bytes())
-    except OSError:
-        return None
-    fetched = []
-    # A line looks like `ID<tab>not-for-merge<tab>branch 'main' of URL`. A branch's name has no spaces.
-    for line in filter(None, listing.split("\n")):
-        kind, _, rest = line.rpartition("\t")[2].partition(" ")
-        name = rest.partition(" ")[0][1:-1]
-        fetched.append(FetchedRef(id=line.partition("\t")[0], branch=name if kind == "branch" else ""))
-    return fetched
 
 
 def read_remote_url(git: Git, remote: str) -> str:

@@ -12,12 +12,13 @@ from lockwarden.core.values.text.late_patterns import LazyPattern
 from lockwarden.core.workspace.git.branch_names import has_long_lived_name
 from lockwarden.core.workspace.git.github_events import EventRepository, GitHubEvent, PullRequest, read_github_event
 
-GITHUB_HEAD_SETTING: Final = (
+_GITHUB_HEAD_SETTING: Final = (
     "set `ref: ${{ github.event.pull_request.head.sha || github.sha }}` and `fetch-depth: 0` in actions/checkout"
 )
 _GITHUB_FORK_SETTING: Final = (
     "Forks also need `allow-unsafe-pr-checkout: true`. The job must then run no code from the checkout, such as `init`"
 )
+_EVENTS_WITHOUT_BASE_REF: Final = ("merge_group", "pull_request_review", "pull_request_review_comment")
 _CI_MARKERS: Final = ("CI", "TF_BUILD", "BUILD_TAG")
 """Azure Pipelines and older versions of Jenkins do not set `CI`."""
 _COMMIT_ID: Final = LazyPattern(r"[0-9a-f]{12,64}")
@@ -32,6 +33,8 @@ class TargetFetch(Enum):
     """If the checkout has the branch, this job has fetched it."""
     WITH_HEAD = auto()
     """The system fetches the branch together with the job's commit, or not at all."""
+    WITH_CLONE = auto()
+    """Like `WITH_HEAD`, but a new clone may get the branch in a fetch of its own."""
     BY_STEP = auto()
     """Only a step of the job can have fetched it."""
 
@@ -45,6 +48,8 @@ class Fork(Struct, frozen=True, kw_only=True):
     """Where to fetch the target instead."""
     setting: str
     """How to get the target without a `git fetch`."""
+    setting_changes_origin: bool = True
+    """Whether `origin` is the parent with that setting. Otherwise the parent is the remote `upstream`."""
 
 
 class PullRequestJob(Struct, frozen=True, kw_only=True):
@@ -73,6 +78,10 @@ class PullRequestJob(Struct, frozen=True, kw_only=True):
     merge_commit: str = ""
     """A merge that the CI system has made. Its first parent is the target's commit."""
     target_fetch: TargetFetch = TargetFetch.BY_SYSTEM
+    clones_branches: bool = False
+    """Whether the job that makes the clone may get every branch with it."""
+    may_skip_fetch: bool = False
+    """Whether the job may start in a reused clone without any fetch."""
     setting: str = ""
     """How to get the target without a `git fetch`."""
 
@@ -80,6 +89,9 @@ class PullRequestJob(Struct, frozen=True, kw_only=True):
     """The pull request's own branch. Set only without `target`."""
     default_branch: str = ""
     """Set only without `target`."""
+
+    def is_target(self, revision: str) -> bool:
+        return bool(self.target) and revision in {f"origin/{self.target}", f"refs/remotes/origin/{self.target}"}
 
     def shares_workspace(self, path: str | Path) -> bool:
         """Return whether a path is in the job's workspace, or contains it."""
@@ -116,30 +128,39 @@ def read_pull_request_job(environ: Mapping[str, str]) -> PullRequestJob | None:
 
 
 def _read_github(environ: Mapping[str, str]) -> PullRequestJob | None:
-    target, event_name = environ.get("GITHUB_BASE_REF", ""), environ.get("GITHUB_EVENT_NAME")
-    if not target and event_name != "merge_group":
+    if not environ.get("GITHUB_BASE_REF") and environ.get("GITHUB_EVENT_NAME") not in _EVENTS_WITHOUT_BASE_REF:
         return None
+    return describe_github_job(_try_read_event(environ.get("GITHUB_EVENT_PATH", "")), environ)
 
-    event = _try_read_event(environ.get("GITHUB_EVENT_PATH", ""))
+
+def describe_github_job(event: GitHubEvent, environ: Mapping[str, str]) -> PullRequestJob:
+    event_name = environ.get("GITHUB_EVENT_NAME")
     pull_request = event.pull_request or PullRequest()
     commit, ref = _keep_id(environ.get("GITHUB_SHA", "")), environ.get("GITHUB_REF", "")
     # A container may lack the event. A queue's branch is named `gh-readonly-queue/TARGET/pr-NUMBER-COMMIT`.
     queue_target = event.merge_group.base_ref or ref.removeprefix("refs/heads/gh-readonly-queue/").rpartition("/")[0]
-    runs_on_target = event_name == "pull_request_target" and not pull_request.merged
+    event_target = (
+        queue_target.removeprefix("refs/heads/") if event_name == "merge_group" else pull_request.final_base.ref
+    )
+    target = environ.get("GITHUB_BASE_REF") or event_target
+    # In a stack, the target is the trunk. The event's base and GitHub's merge have the unmerged pull requests below.
+    is_on_target = pull_request.base.ref in {"", target}
+    known_commit = pull_request.final_base.sha if pull_request.final_base.ref in {"", target} else ""
+    runs_on_target = event_name == "pull_request_target" and not pull_request.is_merged
     repository = (pull_request.base.repo or EventRepository()).full_name or environ.get("GITHUB_REPOSITORY", "")
     return PullRequestJob(
-        target=target or queue_target.removeprefix("refs/heads/"),
+        target=target,
         target_repository=repository,
         fork=_read_github_fork(pull_request, repository, environ),
         workspace=environ.get("GITHUB_WORKSPACE", ""),
         commits=_keep_ids(commit, pull_request.head.sha),
         head_commit=_keep_id(event.required_head),
-        head_setting=f"{GITHUB_HEAD_SETTING}. {_GITHUB_FORK_SETTING}" if runs_on_target else GITHUB_HEAD_SETTING,
+        head_setting=f"{_GITHUB_HEAD_SETTING}. {_GITHUB_FORK_SETTING}" if runs_on_target else _GITHUB_HEAD_SETTING,
         default_checkout=commit if runs_on_target else "",
         target_commit=_keep_id(event.merge_group.base_sha),
-        known_commit=_keep_id(pull_request.base.sha),
-        merge_commit=commit if _MERGE_REF.fullmatch(ref) else "",
-        setting="set `fetch-depth: 0` in actions/checkout",
+        known_commit=_keep_id(known_commit),
+        merge_commit=commit if is_on_target and _MERGE_REF.fullmatch(ref) else "",
+        setting="set `fetch-depth: 0` in actions/checkout" if target else "",
     )
 
 
@@ -159,7 +180,7 @@ def _read_github_fork(pull_request: PullRequest, repository: str, environ: Mappi
     return Fork(
         name=name,
         target_url=(pull_request.base.repo or EventRepository()).clone_url or f"{server}/{repository}",
-        setting=f"remove `repository`, and {GITHUB_HEAD_SETTING}",
+        setting=f"remove `repository`, and {_GITHUB_HEAD_SETTING}",
     )
 
 
@@ -172,8 +193,10 @@ def _read_gitlab(environ: Mapping[str, str]) -> PullRequestJob | None:
         target_url=environ.get("CI_MERGE_REQUEST_PROJECT_URL", ""), setting="run the pipeline in the parent project"
     )
     commit = _keep_id(environ.get("CI_COMMIT_SHA", ""))
-    # The runner then fetches every branch of the project in which the pipeline runs.
-    is_target_fetched = environ.get("GIT_DEPTH") == "0" and not runs_in_fork
+    # The runner then fetches every branch of the project in which the pipeline runs. Its native clone gets none.
+    has_full_depth = environ.get("GIT_DEPTH") == "0"
+    is_target_fetched = has_full_depth and not runs_in_fork
+    can_depth_help = not has_full_depth and environ.get("FF_USE_GIT_NATIVE_CLONE") not in {"true", "1"}
     return PullRequestJob(
         target=target,
         fork=fork if runs_in_fork else None,
@@ -184,7 +207,7 @@ def _read_gitlab(environ: Mapping[str, str]) -> PullRequestJob | None:
         target_commit=_keep_id(environ.get("CI_MERGE_REQUEST_TARGET_BRANCH_SHA", "")),
         known_commit=_keep_id(environ.get("CI_MERGE_REQUEST_DIFF_BASE_SHA", "")),
         target_fetch=TargetFetch.BY_SYSTEM if is_target_fetched else TargetFetch.WITH_HEAD,
-        setting="set the variable `GIT_DEPTH: 0`",
+        setting="set the variable `GIT_DEPTH: 0`" if can_depth_help else "",
     )
 
 
@@ -207,12 +230,14 @@ def _read_bitbucket(environ: Mapping[str, str]) -> PullRequestJob | None:
     if not (target := environ.get("BITBUCKET_PR_DESTINATION_BRANCH")):
         return None
     commit = _keep_id(environ.get("BITBUCKET_COMMIT", ""))
+    target_commit = _keep_id(environ.get("BITBUCKET_PR_DESTINATION_COMMIT", ""))
     return PullRequestJob(
         target=target,
         workspace=environ.get("BITBUCKET_CLONE_DIR", ""),
         commits=_keep_ids(commit),
         head_commit=commit,
-        target_commit=_keep_id(environ.get("BITBUCKET_PR_DESTINATION_COMMIT", "")),
+        target_commit=target_commit,
+        known_commit=target_commit,
     )
 
 
@@ -233,6 +258,8 @@ def _read_buildkite(environ: Mapping[str, str]) -> PullRequestJob | None:
         head_commit=commit,
         target_commit=_keep_id(environ.get("BUILDKITE_MERGE_QUEUE_BASE_COMMIT", "")),
         target_fetch=TargetFetch.BY_SYSTEM if is_fetched else TargetFetch.BY_STEP,
+        clones_branches=True,
+        may_skip_fetch=environ.get("BUILDKITE_GIT_SKIP_FETCH_EXISTING_COMMITS") == "true",
     )
 
 
@@ -245,6 +272,7 @@ def _read_jenkins(environ: Mapping[str, str]) -> PullRequestJob | None:
     fork = Fork(
         target_url=url.partition("/pull-requests/")[0],
         setting="discover pull requests from forks by merging them with the target",
+        setting_changes_origin=False,
     )
     return PullRequestJob(
         target=target,
@@ -252,6 +280,8 @@ def _read_jenkins(environ: Mapping[str, str]) -> PullRequestJob | None:
         workspace=environ.get("WORKSPACE", ""),
         commits=_keep_ids(environ.get("GIT_COMMIT", "")),
         may_lack_commits=True,  # Each agent makes its own merge.
+        target_fetch=TargetFetch.WITH_CLONE,
+        clones_branches=True,
     )
 
 
@@ -268,6 +298,8 @@ def _read_atlantis(environ: Mapping[str, str]) -> PullRequestJob | None:
     setting = "set `checkout-strategy: merge` in the server's configuration"
     repository, source = name_repository("BASE"), name_repository("HEAD")
     commit = _keep_id(environ.get("HEAD_COMMIT", ""))
+    # Atlantis updates a reused clone only after the pre-workflow hooks. Only a hook has this variable.
+    is_hook = "OUTPUT_STATUS_FILE" in environ
     return PullRequestJob(
         target=target,
         target_repository=repository,
@@ -276,7 +308,9 @@ def _read_atlantis(environ: Mapping[str, str]) -> PullRequestJob | None:
         commits=_keep_ids(commit),
         may_lack_commits=True,
         head_commit=commit,
-        setting=setting,
+        target_fetch=TargetFetch.BY_STEP if is_hook else TargetFetch.BY_SYSTEM,
+        may_skip_fetch=is_hook,
+        setting="" if is_hook else setting,
     )
 
 

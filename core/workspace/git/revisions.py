@@ -131,9 +131,9 @@ def format_branch_fetch(git: Git, branch: str) -> str:
     return _format_fetch(git, f"+refs/heads/{branch}:refs/remotes/origin/{branch}")
 
 
-def format_upstream_fetch(git: Git, branch: str, source: str) -> str:
+def format_upstream_fetch(git: Git, branch: str, source: str, *, remote: str) -> str:
     """Like `format_branch_fetch`, in the clone of a fork. `source` is its parent's remote or URL."""
-    fetch = _format_fetch(git, f"+refs/heads/{branch}:refs/remotes/upstream/{branch}", source)
+    fetch = _format_fetch(git, f"+refs/heads/{branch}:refs/remotes/{remote}/{branch}", source)
     # Only the fork has the history of HEAD.
     return f"git fetch --depth={_INFINITE_DEPTH} origin && {fetch}" if is_shallow(git) else fetch
 

@@ -3,10 +3,10 @@
 import json
 import shlex
 import shutil
-import subprocess
 
 import pytest
 from contract.git.base_choices import MAIN, build_server, choose, clone, edit
+from contract.git.jobs import SYSTEMS, describe_event, follow, is_missing, job_variables
 
 from lockwarden.core.workspace.git.automatic_base import find_automatic_base
 from lockwarden.core.workspace.git.model import BaseKind
@@ -16,28 +16,6 @@ from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 @pytest.fixture
 def server(work):
     return build_server(work)
-
-
-SYSTEMS = {
-    "GitHub": {"GITHUB_BASE_REF": "main", "GITHUB_SHA": "{head}"},
-    "GitHub's queue": {"GITHUB_EVENT_NAME": "merge_group", "GITHUB_REF": "refs/heads/gh-readonly-queue/main/pr-1-ab"},
-    "GitLab": {"CI_MERGE_REQUEST_TARGET_BRANCH_NAME": "main", "CI_COMMIT_SHA": "{head}"},
-    "Azure": {"SYSTEM_PULLREQUEST_TARGETBRANCH": "refs/heads/main", "BUILD_SOURCEVERSION": "{head}"},
-    "Bitbucket": {"BITBUCKET_PR_DESTINATION_BRANCH": "main", "BITBUCKET_COMMIT": "{head}"},
-    "Buildkite": {
-        "BUILDKITE_PULL_REQUEST_BASE_BRANCH": "main",
-        "BUILDKITE_COMMIT": "HEAD",
-        "BUILDKITE_BUILD_CHECKOUT_PATH": "{top}",
-    },
-    "Buildkite's queue": {"BUILDKITE_MERGE_QUEUE_BASE_BRANCH": "main", "BUILDKITE_COMMIT": "{head}"},
-    "Jenkins": {"CHANGE_TARGET": "main", "GIT_COMMIT": "1" * 40, "WORKSPACE": "{top}"},
-    "Atlantis": {"BASE_BRANCH_NAME": "main", "HEAD_COMMIT": "{head:.12}", "DIR": "{top}/envs/dev"},
-}
-
-
-def job_variables(system, work):
-    head = work.git("rev-parse", "HEAD")
-    return {name: value.format(head=head, top=work.folder) for name, value in SYSTEMS[system].items()}
 
 
 class TestJobs:
@@ -101,30 +79,6 @@ class TestJobs:
 
     def test_variable_with_a_general_name_starts_no_job(self, server):
         assert choose(server, BASE_BRANCH_NAME="develop").kind is BaseKind.HEAD
-
-
-def follow(work, base):
-    """Run the hint's fetch twice, as a runner that keeps its clone does."""
-    (command,) = [text for text in base.remedy.split("`") if text.startswith("git fetch")]
-    subprocess.run(f"{command} && {command}", shell=True, cwd=work.folder, env=work.environ, check=True)
-
-
-def is_missing(base):
-    return base is not None and (base.kind, base.revision) == (BaseKind.TARGET, "")
-
-
-def describe_event(home, server, name="pull_request", **pull_request):
-    """Return GitHub's variables for a pull request from `topic` into `main`."""
-    head, base = (server.git("rev-parse", branch) for branch in ("topic", "main"))
-    event = home.folder / "event.json"
-    event.write_text(json.dumps({"pull_request": {"head": {"sha": head}, "base": {"sha": base}} | pull_request}))
-    return {
-        "GITHUB_EVENT_NAME": name,
-        "GITHUB_EVENT_PATH": str(event),
-        "GITHUB_BASE_REF": "main",
-        "GITHUB_SHA": base if name == "pull_request_target" else "1" * 40,
-        "GITHUB_WORKSPACE": str(home.folder / "clone"),
-    }
 
 
 class TestHeadOfTheJob:
@@ -214,7 +168,7 @@ class TestReusedClone:
         variables = job_variables("Buildkite", work)
         newer = edit(server, "newer.tf")
         work.git("fetch", "origin", "topic")
-        follow(work, choose(work, **variables))
+        follow(work, choose(work, **variables).remedy)
         assert (choose(work, **variables).revision, work.git("rev-parse", MAIN)) == (MAIN, newer)
 
         work.git("fetch", "origin", "topic")
@@ -259,7 +213,7 @@ class TestReusedClone:
         assert is_missing(choose(work, **variables, GIT_DEPTH="50"))
         assert choose(work, **variables, GIT_DEPTH="0").revision == MAIN
 
-        follow(work, missing)
+        follow(work, missing.remedy)
         assert choose(work, **variables).revision == MAIN
 
         work.git("fetch", "origin", "deleted", expected=128)
@@ -302,14 +256,14 @@ class TestForks:
         missing = choose(work, **variables)
         assert is_missing(missing)
 
-        follow(work, missing)
+        follow(work, missing.remedy)
         base = choose(work, **variables)
         assert (base.name, base.edited_paths) == ("upstream/main", {str(work.folder / "topic.tf")})
 
     def test_full_fetch_of_the_fork_does_not_renew_the_target(self, home, server, fork):
         variables = self.describe_gitlab(server) | {"GIT_DEPTH": "0"}
         work = clone(home, fork)
-        follow(work, choose(work, **variables))
+        follow(work, choose(work, **variables).remedy)
         assert choose(work, **variables).name == "upstream/main"
         work.git("fetch", "origin")
         assert is_missing(choose(work, **variables))
@@ -355,7 +309,7 @@ class TestForks:
         assert f"git fetch {url} " in choose(work, **variables).remedy
 
         work.git("remote", "add", "upstream", str(server.folder))
-        follow(work, choose(work, **variables))
+        follow(work, choose(work, **variables).remedy)
         assert choose(work, **variables).name == "upstream/main"
 
 
@@ -373,7 +327,7 @@ class TestUnnamedTarget:
         assert is_missing(missing)
         assert f"`--base {MAIN}`" in missing.remedy
 
-        follow(work, missing)
+        follow(work, missing.remedy)
         assert work.read_at(MAIN, "main.tf") == b"# edited\n"
 
     def test_hint_names_the_default_branch(self, home, server):

@@ -95,8 +95,21 @@ COMMIT = "0123456789abcdef" * 2 + "01234567"
         ({"github.base_ref": "main", "github.event.merge_group.base_sha": COMMIT}, "refs/remotes/origin/main"),
         ({"github.event.merge_group.base_sha": COMMIT}, COMMIT),
         ({"github.event_name": "push", "github.ref": "refs/heads/main"}, ""),
+        ({"github.event.pull_request.base.ref": "main"}, "refs/remotes/origin/main"),
+        (
+            {"github.event.pull_request.base.ref": "lower", "github.event.pull_request.stack.base.ref": "main"},
+            "refs/remotes/origin/main",
+        ),
     ],
-    ids=["pull request", "a branch with signs in its name", "both", "merge queue", "push"],
+    ids=[
+        "pull request",
+        "a branch with signs in its name",
+        "both",
+        "merge queue",
+        "push",
+        "review",
+        "review in a stack",
+    ],
 )
 def test_base_defaults_to_merge_target(context: dict[str, str], base: str) -> None:
     assert evaluate_expression(read_input_default("base"), context) == base
