@@ -43,12 +43,15 @@ def modules(
     from lockwarden.cli.modules.command import run_modules
     from lockwarden.cli.modules.pin import pin_modules
     from lockwarden.core.audit.settings.options import build_raw_options
+    from lockwarden.core.commands.check.defaults import check_named_base
 
+    options = build_raw_options(raw_options)
+    check_named_base(options.base, paths)
     if pin or write:
         others = lock or compare or diff
         return pin_modules(
             paths,
-            build_raw_options(raw_options),
+            options,
             output_format=output_format,
             has_other_actions=others,
             pin=pin,
@@ -57,7 +60,7 @@ def modules(
         )
     return run_modules(
         paths,
-        build_raw_options(raw_options),
+        options,
         output_format=output_format,
         resolve=resolve,
         lock=lock,

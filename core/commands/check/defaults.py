@@ -96,10 +96,10 @@ def add_base(raw: RawOptions, paths: Sequence[str]) -> RawOptions:
     return replace(raw, automatic_base=base, has_no_change=base is None)
 
 
-def check_named_base(base: str, paths: Sequence[str]) -> None:
+def check_named_base(base: str | None, paths: Sequence[str]) -> None:
     """Raise InputError if a pull request's job names its target, and the checkout shows that this is wrong."""
     job = read_pull_request_job(get_environ())
-    if job is None or not job.is_target(base):
+    if base is None or job is None or not job.is_target(base):
         return
     from lockwarden.core.workspace.git.named_targets import reject_named_target
 

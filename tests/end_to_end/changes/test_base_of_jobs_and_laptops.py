@@ -89,6 +89,30 @@ def test_hook_in_a_job_can_do_without_the_target(team, tmp_path, clone_options, 
     assert ("not compared" in result.err) is bool(clone_options)
 
 
+@pytest.mark.parametrize(
+    ("pinned_on_main", "locked", "expected"),
+    [("old", STRANGER, 1), (STRANGER, "old", 0)],
+    ids=["own pin", "repaired pin"],
+)
+def test_fix_hook_in_a_job_ends_with_the_checking_hooks_result(team, pinned_on_main, locked, expected):
+    team.merge({POLICY: team.render_pins(pinned_on_main)})
+    team.git("checkout", "-b", "change")
+    team.project.write({POLICY: team.render_pins(locked)})
+    team.lock("dev", locked)
+    team.project.commit()
+
+    top, names = team.project.directory, ("--", "dev/.terraform.lock.hcl", POLICY)
+    job = describe_job(team, top) | {"PRE_COMMIT": "1"}
+    checked = check(team, top, "--names-follow", "--base=HEAD", *names, expected=expected, **job)
+    fixed = team.project.lockwarden.run("fix", "--names-follow", *names, folder=top, expected=expected, **job)
+    assert list_codes(fixed.out) == list_codes(checked.out)
+    assert not team.git("status", "--porcelain")
+
+    team.git("update-ref", "-d", MAIN)
+    without_target = team.project.lockwarden.run("fix", "--names-follow", *names, folder=top, expected=0, **job)
+    assert "not compared" in without_target.err
+
+
 def test_hook_in_a_partial_clone_still_reviews_what_a_step_has_changed(team, tmp_path):
     team.project.write({"README.md": "Only main has this file"})
     team.merge()

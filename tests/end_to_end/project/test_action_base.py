@@ -96,6 +96,8 @@ def test_command_refuses_only_the_target_as_the_base_of_its_own_checkout(job: Jo
     git(job.workspace, "checkout", "main")
     job.run("check", "--base=origin/main", expected=2)
     job.run("bundle", f"--base={MAIN}", f"--output={tmp_path / 'evidence.tar'}", expected=2)
+    for command in (["fix"], ["modules", "dev"], ["check", "--names-follow"]):
+        job.run(*command, f"--base={MAIN}", expected=2)
     job.run("check", "--base=HEAD", expected=0)
     job.run("check", "--branch=change", "--base=origin/main", expected=1)
 
