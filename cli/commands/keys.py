@@ -10,7 +10,7 @@ from lockwarden.cli.shared.audits import run_audits
 from lockwarden.cli.shared.output import print_load_errors, print_skipped_paths, print_styled, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
-from lockwarden.core.audit.batch import collect_audits
+from lockwarden.core.audit.batch import LockedRelease, collect_audits
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.settings.options import RawOptions
@@ -34,6 +34,7 @@ from lockwarden.core.review.signers.key_use import (
     explain_missing_key,
     find_unknown_issuers,
     get_signatures_exit_code,
+    list_signer_fingerprints,
 )
 from lockwarden.core.review.signers.other_signatures import collect_run_signings
 from lockwarden.core.review.signers.trusted_keys import list_key_standings
@@ -68,7 +69,7 @@ def run_keys(
     print_load_errors(loaded.files, options.repeated)
     print_skipped_paths(loaded.skipped)
     result = replace(run_audits(loaded.files, options, runtime), left_out=loaded.skipped)
-    audits = tuple(collect_audits(*result.reviews).values())
+    audits = _list_verified_audits(result)
     uses = collect_key_uses(
         review.context.merge_keys(audit) for review in result.reviews for audit in collect_audits(review).values()
     )
@@ -85,6 +86,16 @@ def run_keys(
     elif not has_only_load_error(result):
         print_styled(join_escaped(_format_keys(result, audits, uses)))
     return int(code)
+
+
+def _list_verified_audits(result: RunResult) -> list[Audit]:
+    """A release appears without a key if any root's policy lacks the key that the registry lacks."""
+    audits = collect_audits(*result.reviews)
+    verified: defaultdict[LockedRelease, list[Audit]] = defaultdict(list)
+    for review in result.reviews:
+        for release in collect_audits(review):
+            verified[release].append(review.context.verify(audits[release]))
+    return [min(own, key=lambda audit: bool(list_signer_fingerprints(audit))) for own in verified.values()]
 
 
 def _export_key(uses: Iterable[KeyUse], fingerprint: str) -> str:

@@ -68,7 +68,7 @@ class CachedReleaseHistory:
     def record(self, audits: Iterable[Audit], *, now: float) -> None:
         """Record the hashes that origin registries authenticated. `now` is a Unix timestamp."""
         for audit in audits:
-            signers = collect_origin_signers(audit)
+            signers = collect_origin_signers(audit.as_served)
             self._cache.add(audit.address, audit.version, collect_origin_hashes(audit), now=now, signers=signers)
 
     def list_states(self, address: ProviderAddress, version: Version) -> tuple[CachedRelease, ...]:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.trust.approvals.model import Approvals, DocumentVerdict
-from lockwarden.core.trust.policy.model import NO_POLICY, Policy
+from lockwarden.core.trust.policy.model import NO_POLICY, KeyExport, Policy
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.approvals_files import load_local_approvals, locate_approvals, save_approvals
 from lockwarden.core.workspace.files.effective_approvals import evaluate_optional_signature
@@ -42,6 +43,26 @@ class ProjectStore:
         """Write the policy. Raises FileChangedError if it changed since it was read, or SaveError."""
         expected = before.data if before.path else None
         save_project_file(self.get_policy_path(lock_file), data, expected=expected)
+
+    def read_public_keys(self, path: Path) -> Mapping[str, bytes]:
+        """Return the armored keys in a file, by fingerprint. Raises InputError."""
+        from lockwarden.core.workspace.files.key_exports import read_public_keys
+
+        return read_public_keys(path)
+
+    def prepare_key_export(
+        self, lock_file: LockFile, keys: Mapping[str, bytes], fingerprint: str, *, policy: Policy
+    ) -> KeyExport:
+        """Return the key file for a pin in the lock file's policy. Raises InputError or ToolError."""
+        from lockwarden.core.workspace.files.key_exports import prepare_key_export
+
+        return prepare_key_export(keys, fingerprint, policy, self.get_policy_path(lock_file), self._finder.environ)
+
+    def save_key_export(self, export: KeyExport) -> None:
+        """Raises FileChangedError if the file changed since it was read, or SaveError."""
+        from lockwarden.core.workspace.files.key_exports import save_key_export
+
+        save_key_export(export)
 
     def get_approvals_path(self, lock_file: LockFile) -> Path:
         """Return the path of the approvals file, which may not exist."""

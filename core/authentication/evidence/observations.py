@@ -77,6 +77,8 @@ class SignedBy(Struct, frozen=True, kw_only=True):
     """Reason for rejection, other than the signature's state."""
     signed_after_expiry: bool = False
     """See `KeyEvaluation.signed_after_expiry`."""
+    is_key_from_policy: bool = False
+    """Whether the registry has no key, so that a pin's `public_key` verified the signature. `init` does not."""
 
     @property
     def key_id(self) -> str:

@@ -1,4 +1,4 @@
-"""Finds the updates that were appended to a key file. It verifies nothing, so gpg must read each result.
+"""Finds the keys and the appended updates in a key file. It verifies nothing, so gpg must read each result.
 
 Each update becomes a key block of its own, so that a damaged update cannot hide another one.
 """
@@ -11,11 +11,11 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.authentication.gpg.armor import PUBLIC_KEY_BLOCK, ArmorError, decode_armor
+from lockwarden.core.authentication.gpg.armor import PRIVATE_KEY_BLOCK, PUBLIC_KEY_BLOCK, ArmorError, decode_armor
 from lockwarden.core.authentication.gpg.keyblock import REVOKES_KEY, compute_fingerprint
 from lockwarden.core.authentication.gpg.packets import MalformedPacketError, Packet, Tag, read_packets
 from lockwarden.core.authentication.gpg.signature_packets import SignaturePacket, read_signature
-from lockwarden.core.values.text.encoding import is_utf16
+from lockwarden.core.values.text.encoding import decode_text, is_utf16
 
 _BEGIN: Final = f"-----BEGIN {PUBLIC_KEY_BLOCK}-----"
 _END: Final = f"-----END {PUBLIC_KEY_BLOCK}-----"
@@ -77,6 +77,46 @@ def has_unreadable_block(text: str) -> bool:
 def has_other_encoding(data: bytes) -> bool:
     """Return whether UTF-8 or binary data was appended to a UTF-16 file. Decoding turns it into unrelated letters."""
     return is_utf16(data) and _NOT_UTF16.search(data) is not None
+
+
+def has_secret_key(data: bytes) -> bool:
+    packets = (packet for block in _read_blocks(data) for packet in block)
+    has_secret_packet = any(packet.tag in {Tag.SECRET_KEY, Tag.SECRET_SUBKEY} for packet in packets)
+    return has_secret_packet or PRIVATE_KEY_BLOCK in decode_text(data, errors="replace")
+
+
+def has_damaged_armor(data: bytes) -> bool:
+    text = decode_text(data, errors="replace")
+    return _BEGIN in text and (has_unreadable_block(text) or has_other_encoding(data))
+
+
+def list_fingerprints(data: bytes) -> list[str]:
+    """Return the fingerprints of the primary keys in an armoured or binary file."""
+    return list(dict.fromkeys(key.fingerprint for block in _read_blocks(data) for key in _split_keys(block)))
+
+
+def extract_key(data: bytes, fingerprint: str) -> list[str]:
+    """Return an armoured block for each copy and each revocation of one key in an armoured or binary file."""
+    blocks = _read_blocks(data)
+    copies = [key for block in blocks for key in _split_keys(block) if key.fingerprint == fingerprint]
+    if not copies:
+        return []
+    original = copies[0]
+    for revocation in (revocation for block in blocks for revocation in _iter_revocations(block)):
+        is_included = any(revocation.raw in copy.primary for copy in copies)
+        if revocation.key_id == fingerprint[-16:] and not is_included:
+            copies.append(replace(original, primary=[*original.primary, revocation.raw]))
+    return list(dict.fromkeys(copy.encode() for copy in copies))
+
+
+def _read_blocks(data: bytes) -> list[list[Packet]]:
+    """Return the packets of each armoured block, or those of a binary file."""
+    if armoured := decode_text(data, errors="replace").split(_BEGIN)[1:]:
+        return [_read_block(_BEGIN + rest) for rest in armoured]
+    try:
+        return [list(read_packets(data))]
+    except MalformedPacketError:
+        return []
 
 
 def _read_block(text: str) -> list[Packet]:

@@ -107,6 +107,10 @@ class SignatureVerifier:
             stop=cancellation.cancel,
         )
 
+    def verify_blocking(self, *, document: bytes, signature: bytes, offered: Sequence[str]) -> SignatureReport:
+        """Like `verify`, but in the calling thread."""
+        return self._verify(document, signature, tuple(offered), Cancellation(), get_current_budget())
+
     def inspect_keys(self, armor: str) -> tuple[str, tuple[KeySeen, ...]]:
         """Return a key block's error (empty if usable) and its keys in their current state. Raises like `verify`."""
         now = self._clock()

@@ -44,6 +44,8 @@ class SignedByJson(Struct, frozen=True, kw_only=True, tag_field="kind", tag=Obse
     fingerprint: HexDigits
     signing_fingerprint: HexDigits
     """The fingerprint of the key or subkey that made the signature."""
+    key_from_policy: bool
+    """Whether the registry has no key, so that a pin's `public_key` was used. `init` then verifies no signature."""
     state: SignatureState
     valid_when_signed: bool
     signed_at: Time | None
@@ -61,6 +63,7 @@ class SignedByJson(Struct, frozen=True, kw_only=True, tag_field="kind", tag=Obse
             file_name=observation.file_name,
             fingerprint=observation.fingerprint,
             signing_fingerprint=observation.signing_fingerprint,
+            key_from_policy=observation.is_key_from_policy,
             state=observation.state,
             valid_when_signed=observation.valid_when_signed,
             signed_at=encode_time(observation.signed_at),

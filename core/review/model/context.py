@@ -31,6 +31,7 @@ from lockwarden.core.trust.approvals.model import Approval, Approvals
 from lockwarden.core.trust.policy.applied_policy import NO_TIME, AppliedPolicy, apply_policy
 from lockwarden.core.trust.policy.key_expiry import merge_policy_keys
 from lockwarden.core.trust.policy.model import Policy
+from lockwarden.core.trust.policy.policy_signatures import verify_with_policy_keys
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.approval_remedies import LockApprovedVersions
 from lockwarden.core.values.problem import Problem
@@ -201,12 +202,16 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
 
     def merge_keys(self, audit: Audit) -> Audit:
         """Return the audit for display, with its keys updated from the policy's copies."""
-        return merge_policy_keys(self.policy, audit, self.now)
+        return merge_policy_keys(self.policy, self.verify(audit), self.now)
+
+    def verify(self, audit: Audit) -> Audit:
+        """Return the audit with the signatures that only the policy's keys can verify, and no other rule applied."""
+        return verify_with_policy_keys(self.policy, audit)
 
     def apply_policy_to(self, audit: Audit) -> AppliedPolicy:
         """Apply the policy to an audit. If there are several policies, only the first is used."""
         policy = self.policy.layers[0]
-        audit = restrict_untrusted_bundle(audit, policy, self.now)
+        audit = restrict_untrusted_bundle(verify_with_policy_keys(policy, audit), policy, self.now)
         return apply_policy(policy, require_recorded_origin(audit, policy), self.now)
 
     @cached_property

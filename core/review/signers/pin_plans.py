@@ -16,6 +16,7 @@ from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.trust.policy.model import Policy
+from lockwarden.core.trust.policy.policy_signatures import list_missing_keys
 from lockwarden.core.values import ProviderAddress, Version
 
 
@@ -45,7 +46,10 @@ class PinNeeds(Struct, frozen=True, kw_only=True):
     kept: tuple[KeptKey, ...] = ()
     """The other keys to pin, because a provider's first pin rejects every other key."""
     unchecked: tuple[Version, ...] = ()
-    """The releases whose signer an outage hides. A request that always fails must not block the way out."""
+    """The releases whose signer an outage or a missing key hides.
+
+    A request that always fails must not block the way out.
+    """
     advice: MergeAdvice = MergeAdvice.NONE
 
     def describe(self) -> Iterator[str]:
@@ -62,10 +66,17 @@ def find_pin_needs(
     releases: Sequence[AcceptedRelease],
     context: ReviewContext,
     base_policy: Policy | None,
+    *,
+    needs_key_file: bool = False,
 ) -> PinNeeds:
-    """`context` has the policy to edit. `base_policy` is None if no review depends on a committed policy."""
+    """`context` has the policy to edit. `base_policy` is None if no review depends on a committed policy.
+
+    `needs_key_file` says that the registry lacks the key.
+    """
     pinned = context.list_pins(address)
     advice = _advise(address, fingerprint, releases, context, base_policy)
+    if needs_key_file and base_policy is not None:
+        advice = _advise_on_key_file(address, fingerprint, releases, base_policy)
 
     # 1. Merged pins already say which keys the team needs.
     if pinned and (base_policy is None or base_policy.keys_for(address)):
@@ -79,7 +90,11 @@ def find_pin_needs(
                 versions.setdefault(signer, []).append(entry.version)
 
     keys = {use.key.fingerprint: use.key for use in collect_key_uses(release.audit for release in releases)}
-    unchecked = (entry.version for entry, audit, _ in releases if find_signature_failure(audit))
+    unchecked = (
+        entry.version
+        for entry, audit, _ in releases
+        if find_signature_failure(audit) or list_missing_keys(audit.origin)
+    )
     return PinNeeds(
         address=address,
         kept=tuple(KeptKey(keys[signer], tuple(dict.fromkeys(signed))) for signer, signed in versions.items()),
@@ -108,6 +123,18 @@ def _advise(
     if is_official or is_accepted or can_pin_with_change(address, base_policy):
         return MergeAdvice.WITH_CHANGE
     return MergeAdvice.FIRST
+
+
+def _advise_on_key_file(
+    address: ProviderAddress, fingerprint: str, releases: Sequence[AcceptedRelease], base_policy: Policy
+) -> MergeAdvice:
+    """A job uses only the base's key file. Without that, the release is unsigned there."""
+    if any(pin.fingerprint == fingerprint and pin.verifier is not None for pin in base_policy.keys_for(address)):
+        return MergeAdvice.NONE
+    was_signed = any(list_signers(audit.as_served) for _, audit, is_at_base in releases if is_at_base)
+    if was_signed or base_policy.requires_signed_hashes(address):
+        return MergeAdvice.FIRST
+    return MergeAdvice.WITH_CHANGE
 
 
 def _join(versions: Iterable[Version]) -> str:

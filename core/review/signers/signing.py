@@ -1,6 +1,5 @@
 """Determine whether a release is signed."""
 
-from lockwarden.core.authentication.evidence.dispositions import Summary
 from lockwarden.core.authentication.evidence.source_answers import Audit, Outcome
 from lockwarden.core.trust.policy.pins import has_checksum_documents
 from lockwarden.core.values.text.labels import LabelledEnum
@@ -18,7 +17,7 @@ class Signing(LabelledEnum):
 
 def get_signing_status(audit: Audit) -> Signing:
     """Return the signing status. Missing information gives UNKNOWN, never UNSIGNED."""
-    if audit.summary is Summary.SIGNED:
+    if any(disposition.signed_by_fingerprints for disposition in audit.dispositions.values()):
         return Signing.SIGNED
     origin = audit.origin
     if origin is None or origin.outcome is not Outcome.ANSWERED or not has_checksum_documents(origin):

@@ -85,6 +85,7 @@ class ChecksumsReader:
             sums=lines,
             report=report,
             settings=self._settings,
+            unverified_files=None if keys else (sums, signature),
         )
 
     async def _fetch_body(self, response: PackageResponse, url: str, stage: Stage, limit: int) -> bytes | SourceError:

@@ -28,6 +28,7 @@ from lockwarden.core.authentication.keys.signing_keys import KeySeen
 from lockwarden.core.sources.package_task import PackageEvidence
 from lockwarden.core.sources.registry.checks import has_rejected_claim
 from lockwarden.core.sources.registry.checksum_coverage import ChecksumCoverage, sort_by_popularity
+from lockwarden.core.sources.registry.keyless_sums import find_keyless_sums
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.packages import ReceivedPackage
 from lockwarden.core.sources.registry.release_failures import ReleaseFailures
@@ -252,6 +253,7 @@ class FetchedRelease(Struct, kw_only=True, dict=True):
             absent=coverage.absent,
             signatures=tuple(document.signature for document in coverage.documents),
             keys=_list_keys(coverage.documents),
+            keyless=find_keyless_sums(coverage.documents),
             sizes=_list_sizes(coverage.matching_responses),
             has_unlisted_archive=any(map(self._names_unlisted_archive, self.responses)),
             versions=self.versions,

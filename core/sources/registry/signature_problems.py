@@ -106,11 +106,13 @@ def _report_missing_key(checksums: SignedSums) -> _ProblemFields:
 def _report_bad_signature(checksums: SignedSums, evaluation: KeyEvaluation, severity: Severity) -> _ProblemFields:
     name = checksums.document.name
     if evaluation.detail not in {"", DOCUMENT_MISMATCH}:
+        is_skipped = checksums.conclusion.kind is ConclusionKind.SKIPPED
+        client = "" if is_skipped else ". `init` also rejects this signature"
         return (
             ProblemCode.SIGNATURE_BAD,
             severity,
             f"bad signature on {name} from key {evaluation.key_id}: {evaluation.detail}",
-            "ask the publisher to sign the checksums again. `init` also rejects this signature",
+            f"ask the publisher to sign the checksums again{client}",
         )
     signature_line = next((line for line in checksums.sums.lines if line.file_name.endswith("SHA256SUMS.sig")), None)
     if signature_line is not None:

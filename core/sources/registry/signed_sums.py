@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from functools import cached_property
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.authentication.evidence.observations import Document
 from lockwarden.core.authentication.evidence.source_answers import DocumentSignature
@@ -55,11 +56,15 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
     sums: Sums
     report: SignatureReport
     settings: ClientSettings
+    unverified_files: tuple[bytes, bytes] | None = None
+    """The file and its signature, if the registry serves no key. Any key in `report` is then from a policy."""
 
     @cached_property
     def conclusion(self) -> Conclusion:
         """How Terraform or OpenTofu would treat the signature."""
-        return predict_client_result(self.report, host=self.address.hostname.ascii, settings=self.settings)
+        # `init` sees only the registry's keys.
+        report = self.report if self.unverified_files is None else replace(self.report, judgements=())
+        return predict_client_result(report, host=self.address.hostname.ascii, settings=self.settings)
 
     @property
     def signature(self) -> DocumentSignature:

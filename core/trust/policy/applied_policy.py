@@ -23,11 +23,12 @@ from lockwarden.core.authentication.evidence.source_answers import Audit, Source
 from lockwarden.core.trust.policy.key_expiry import apply_key_expiry
 from lockwarden.core.trust.policy.model import Policy, Rule, TrustedKey
 from lockwarden.core.trust.policy.pins import Pins, apply_pins, has_checksum_documents, signers_by_document
+from lockwarden.core.trust.policy.policy_signatures import list_missing_keys
 from lockwarden.core.trust.policy.signature_problems import report_other_signatures
 from lockwarden.core.trust.policy.signed_otherwise import OtherRules, evaluate_other_signatures
-from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.problem import Problem
-from lockwarden.core.values.remedies import PinKey
+from lockwarden.core.values.remedies import AddKeyFile, PinKey
 from lockwarden.core.values.urls.mirror_locations import comparable_location
 from lockwarden.core.values.urls.token_aliases import alias_location
 
@@ -81,7 +82,7 @@ def apply_policy(policy: Policy, audit: Audit, now: datetime = NO_TIME) -> Appli
         evaluated = _distrust_mirror(result) if result.source.id in distrusted else result
         if keys:
             evaluated = apply_pins(evaluated, pins)
-            problems += _check_pinned_keys(result, audit.address, keys, pins, policy.file_name)
+            problems += _check_pinned_keys(result, audit, keys, pins, policy.file_name)
         results.append(evaluated)
     return AppliedPolicy(
         before_policy=original,
@@ -162,7 +163,7 @@ def _distrust_mirror(result: SourceResult) -> SourceResult:
 
 
 def _check_pinned_keys(
-    result: SourceResult, address: ProviderAddress, keys: tuple[TrustedKey, ...], pins: Pins, policy_path: str
+    result: SourceResult, audit: Audit, keys: tuple[TrustedKey, ...], pins: Pins, policy_path: str
 ) -> Iterator[Problem]:
     """Report a key change if no pinned key signed some signed document, or a missing pin if none is signed."""
     if not result.source.is_origin:
@@ -177,14 +178,16 @@ def _check_pinned_keys(
             severity=Severity.ERROR,
             message=f"the signing key changed: the release is signed by {actual}, but the policy ({pins.rules}) pins "
             f"{names}",
-            hint=PinKey(min(unpinned), address, policy_path).offer_after_confirmation(),
+            hint=PinKey(min(unpinned), audit.address, policy_path).offer_after_confirmation(),
             source=result.source.id,
         )
     elif not by_document and has_checksum_documents(result):
-        yield _report_missing_pin(result, pins, names)
+        yield _report_missing_pin(result, audit, keys, pins, names)
 
 
-def _report_missing_pin(result: SourceResult, pins: Pins, names: str) -> Problem:
+def _report_missing_pin(
+    result: SourceResult, audit: Audit, keys: tuple[TrustedKey, ...], pins: Pins, names: str
+) -> Problem:
     """Report that no signature was accepted, noting any rejected signature by a pinned key."""
     rejected = next(
         (
@@ -194,7 +197,15 @@ def _report_missing_pin(result: SourceResult, pins: Pins, names: str) -> Problem
         ),
         None,
     )
-    if rejected is None:
+    if issuers := list_missing_keys(result):
+        has_files = all(key.verifier is not None for key in keys)
+        lack = "neither the registry nor `public_key` has" if has_files else "the registry lacks"
+        message = (
+            f"the signature cannot be verified, because {lack} the key that it names, {', '.join(issuers)}. The "
+            f"policy ({pins.rules}) pins {names}"
+        )
+        hint = _suggest_key_file(result, audit, keys, issuers)
+    elif rejected is None:
         message = f"the release is not signed by the pinned key {names} ({pins.rules})"
         hint = "ask the publisher why the signature is missing. `init` may install the release without one"
     else:
@@ -208,6 +219,20 @@ def _report_missing_pin(result: SourceResult, pins: Pins, names: str) -> Problem
         hint=hint,
         source=result.source.id,
     )
+
+
+def _suggest_key_file(result: SourceResult, audit: Audit, keys: tuple[TrustedKey, ...], issuers: list[str]) -> str:
+    if result.keyless is None:
+        return "ask the registry's administrator to add the publisher's public key"
+    # The issuer is only a claim, so the command never names a key that the team has not pinned.
+    named = (key.fingerprint for key in keys if key.verifier is None and key.fingerprint.endswith(tuple(issuers)))
+    if fingerprint := next(named, ""):
+        return (
+            "get the public key from the publisher. Then "
+            + AddKeyFile(audit.address, audit.version, fingerprint).offer()
+        )
+    confirm = "get that key from the publisher, and confirm its fingerprint with them. Then "
+    return confirm + AddKeyFile(audit.address, audit.version).offer()
 
 
 def _format_key(key: TrustedKey) -> str:

@@ -17,12 +17,14 @@ from lockwarden.core.trust.policy.model import (
     NO_POLICY,
     POLICY_FILE_NAME,
     DenyRule,
+    GpgKeyFile,
     Policy,
     PolicyRequirement,
     Rule,
     SavedSources,
     TrustedKey,
     TrustedMirror,
+    name_key_file,
 )
 from lockwarden.core.trust.policy.other_signers import MAX_OWNER_LENGTH
 from lockwarden.core.trust.policy.pin_comments import PinComment, format_pin_comment
@@ -57,6 +59,7 @@ def with_signing_key(
     patterns: Iterable[ProviderPattern],
     *,
     comment: PinComment | None = None,
+    has_key_file: bool = False,
 ) -> bytes:
     """Return the policy's content with a `signing_key` block appended, below its optional comment.
 
@@ -74,18 +77,29 @@ def with_signing_key(
         if denial.signing_key == key.fingerprint and is_unconditional:
             raise OwnFileEditError(f"cannot pin the key, because {denial.rule} denies it: “{denial.reason}”")
     settings: list[NamedValue] = [("owner", key.owner)] if key.owner else []
+    if has_key_file:
+        settings.append(("public_key", name_key_file(key.fingerprint)))
     settings.append(("providers", tuple(provider.text for provider in key.providers)))
     heading = "" if comment is None else format_pin_comment(comment)
     return _append_rule(policy, heading + format_hcl_block(SIGNING_KEY, key.fingerprint, settings), key)
 
 
 def add_pin(
-    policy: Policy, key: KeySeen, patterns: Sequence[ProviderPattern], *, comment: PinComment | None = None
+    policy: Policy,
+    key: KeySeen,
+    patterns: Sequence[ProviderPattern],
+    *,
+    comment: PinComment | None = None,
+    key_file: GpgKeyFile | None = None,
 ) -> Policy:
     """Like `with_signing_key`, but return a policy, so that several keys can be pinned in one write."""
     owner = next(iter(key.user_ids), "")
     rules = parse_generated_policy(with_signing_key(NO_POLICY, key.fingerprint, owner, patterns)).keys
-    data = with_signing_key(policy, key.fingerprint, owner, patterns, comment=comment)
+    data = with_signing_key(
+        policy, key.fingerprint, owner, patterns, comment=comment, has_key_file=key_file is not None
+    )
+    if key_file is not None:
+        rules = tuple(rule.with_key_file(key_file) for rule in rules)
     return replace(policy, data=data, keys=(*policy.keys, *rules))
 
 

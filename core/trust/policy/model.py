@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
 from datetime import date, datetime
 from functools import cached_property, lru_cache
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Protocol
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -18,7 +18,7 @@ from lockwarden.core.values.problem import Problem
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from lockwarden.core.authentication.keys.signing_keys import KeyValidity
+    from lockwarden.core.authentication.keys.signing_keys import KeyEvaluation, KeyValidity
     from lockwarden.core.values.constraints import VersionConstraints
     from lockwarden.core.values.path_patterns import PathPattern
     from lockwarden.core.values.provider_patterns import ProviderPattern
@@ -40,6 +40,17 @@ class Rule(Struct, frozen=True):
         return f"{self.path} line {self.line}"
 
 
+class KeyVerifier(Protocol):
+    """The keys of one `public_key` file. Two verifiers for the same content are equal."""
+
+    @property
+    def data(self) -> bytes:
+        """The file's content."""
+
+    def verify(self, document: bytes, signature: bytes) -> tuple[KeyEvaluation, ...]:
+        """Return the result for each copy of the keys. It is computed once for each input. Raises ToolError."""
+
+
 class TrustedKey(Struct, frozen=True, kw_only=True):
     """A GPG `signing_key` block. Its providers accept only pinned GPG keys."""
 
@@ -51,6 +62,12 @@ class TrustedKey(Struct, frozen=True, kw_only=True):
     providers: tuple[ProviderPattern, ...]
     validity: tuple[KeyValidity, ...] = ()
     """From the copy of the key in `public_key`. Empty if the block has none."""
+    verifier: KeyVerifier | None = None
+    """For a registry that serves no key. None if the block has no `public_key`."""
+
+    def with_key_file(self, key_file: GpgKeyFile) -> TrustedKey:
+        validity = tuple(part for part in key_file.validity if part.primary == self.fingerprint)
+        return replace(self, validity=validity, verifier=key_file.verifier)
 
 
 class GpgKeyFile(Struct, frozen=True):
@@ -59,6 +76,23 @@ class GpgKeyFile(Struct, frozen=True):
     validity: tuple[KeyValidity, ...]
     is_partly_read: bool = False
     """Whether a later block, which may revoke or renew the key, was unreadable."""
+    verifier: KeyVerifier | None = None
+
+
+class KeyExport(Struct, frozen=True, kw_only=True):
+    """A key file that is written together with the policy that names it."""
+
+    fingerprint: str
+    path: Path
+    before: bytes | None
+    """None if the file does not exist."""
+    after: bytes
+    key_file: GpgKeyFile
+
+
+def name_key_file(fingerprint: str) -> str:
+    """Return where a pin's key is exported to, relative to the policy."""
+    return f".lockwarden/keys/{fingerprint}.asc"
 
 
 class OtherKey(Struct, frozen=True, kw_only=True):

@@ -12,7 +12,6 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.authentication.keys.fingerprints import read_fingerprint
-from lockwarden.core.authentication.keys.signing_keys import KeyValidity
 from lockwarden.core.terraform.hcl.blocks import BlockReader, BlockSchema, LocatedString, read_blocks
 from lockwarden.core.terraform.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
 from lockwarden.core.trust.policy.approval_rules import SETTINGS, ApprovalRules
@@ -208,34 +207,28 @@ class _PolicyParser:
                 hint='remove `not_after`. If this is a cosign key, keep `not_after` and set `scheme = "cosign-key"`',
             )
         if self._has_no_new_errors(error_count):
-            self.keys.append(
-                TrustedKey(
-                    rule=Rule(self._path, block.line),
-                    fingerprint=fingerprints[0],
-                    owner=owner,
-                    providers=providers,
-                    validity=self._read_validity(public_key, fingerprints[0]),
-                )
-            )
+            rule = Rule(self._path, block.line)
+            key = TrustedKey(rule=rule, fingerprint=fingerprints[0], owner=owner, providers=providers)
+            self.keys.append(self._add_key_file(key, public_key))
 
-    def _read_validity(self, public_key: LocatedString | None, fingerprint: str) -> tuple[KeyValidity, ...]:
+    def _add_key_file(self, key: TrustedKey, public_key: LocatedString | None) -> TrustedKey:
         if public_key is None or self._files is None or self._read_gpg_key is None:
-            return ()
+            return key
         try:
             key_file = self._read_gpg_key(self._files(public_key.value))
         except InputError as error:
             self._diagnostics.add(public_key.line, error.message, hint=error.hint)
-            return ()
+            return key
         if key_file.is_partly_read:
             self.warnings.append(_report_unread_block(public_key.value, self._path))
-        validity = tuple(part for part in key_file.validity if part.primary == fingerprint)
-        if not validity:
+        key = key.with_key_file(key_file)
+        if not key.validity:
             self._diagnostics.add(
                 public_key.line,
-                f"{quote_name(public_key.value)} does not contain the key {fingerprint}",
-                hint=f"create the file with `gpg --armor --export {fingerprint}`",
+                f"{quote_name(public_key.value)} does not contain the key {key.fingerprint}",
+                hint=f"create the file with `gpg --armor --export {key.fingerprint}`",
             )
-        return validity
+        return key
 
     def _add_mirror(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
         label = LocatedString(block.label, block.line)
