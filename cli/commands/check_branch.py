@@ -15,6 +15,7 @@ from lockwarden.cli.shared.report_files import parse_report_option
 from lockwarden.core.commands.branch_review.checkout import BranchCheckout, UnreadableBranchError
 from lockwarden.core.commands.branch_review.relocation import Relocation
 from lockwarden.core.commands.branch_review.selection import open_own_repository
+from lockwarden.core.reports.model.editing_commands import prefix_edits
 from lockwarden.core.system.environment import get_environ
 
 type RunCheck = Callable[[dict[str, Any], BranchCheckout], int]
@@ -29,7 +30,7 @@ def check_branch(name: str, params: Mapping[str, Any], run_check: RunCheck) -> i
             relocation = Relocation(checkout, Path.cwd())
             moved = relocation.move_options(params)
             # Errors are reported in here, because they name paths too.
-            with relocation.enter(), _respell_output(checkout):
+            with relocation.enter(), _respell_output(checkout, params.get("output_format", "text")):
                 return run_and_report(lambda: _run(run_check, moved, checkout))
     except UnreadableBranchError as error:
         return _report_unreadable(error, params)
@@ -60,13 +61,18 @@ def _report_unreadable(error: UnreadableBranchError, params: Mapping[str, Any]) 
 
 
 @contextmanager
-def _respell_output(checkout: BranchCheckout) -> Iterator[None]:
-    def wrap(stream: TextIO | None) -> TextIO | None:
+def _respell_output(checkout: BranchCheckout, output_format: str) -> Iterator[None]:
+    def respell_prose(text: str) -> str:
+        """The other formats have escapes, so their renderers complete the commands."""
+        return prefix_edits(checkout.respell(text), checkout.branch.switch_command)
+
+    def wrap(stream: TextIO | None, respell: Callable[[str], str]) -> TextIO | None:
         if stream is None:  # The process was started with the stream closed.
             return None
-        return cast("TextIO", _RespellingStream(stream, checkout.respell))
+        return cast("TextIO", _RespellingStream(stream, respell))
 
-    with redirect_stdout(wrap(sys.stdout)), redirect_stderr(wrap(sys.stderr)):
+    respell_report = respell_prose if output_format == "text" else checkout.respell
+    with redirect_stdout(wrap(sys.stdout, respell_report)), redirect_stderr(wrap(sys.stderr, respell_prose)):
         yield
 
 

@@ -10,6 +10,7 @@ from typing import Final, Protocol, runtime_checkable
 
 from textual.keys import format_key
 
+from lockwarden.core.reports.model.editing_commands import prefix_edits
 from lockwarden.core.values import Action, Hint
 from lockwarden.tui.render.hint_templates import TEMPLATES
 
@@ -80,6 +81,8 @@ _KEY_LABELS: Final = MappingProxyType({"enter": "enter"})
 _PLACEHOLDER: Final = re.compile(f"⟨({'|'.join(KEYS)})⟩")
 _keymap: Final[ContextVar[Mapping[str, str]]] = ContextVar("keymap", default=MappingProxyType({}))
 """The user's key overrides for the running app."""
+_switch_command: Final[ContextVar[str]] = ContextVar("switch_command", default="")
+"""Set if the running app shows a branch that is not checked out."""
 _screen: Final[ContextVar[object]] = ContextVar("screen", default=None)
 """The screen for which text is being rendered."""
 _WAYS_TO_SCREENS: Final = {
@@ -107,11 +110,15 @@ def use_keys_of(screen: object) -> Iterator[None]:
 
 
 def render_hint_text(text: str) -> str:
-    """Return the TUI text of a `Hint`. Any other string is returned unchanged."""
+    """Return the TUI text of a `Hint` or another string."""
+    return prefix_edits(_name_keys(text), _switch_command.get())
+
+
+def _name_keys(text: str) -> str:
     if not isinstance(text, Hint):
         return text
     if text.action is None:
-        return "".join(map(render_hint_text, text.parts)) or str(text)
+        return "".join(map(_name_keys, text.parts)) or str(text)
 
     template, screen = TEMPLATES[text.action], _screen.get()
     for key in list_keys(template):
@@ -148,6 +155,11 @@ def list_hint_keys(text: str) -> tuple[str, ...]:
 def set_hint_keymap(keymap: Mapping[str, str]) -> None:
     """Set the keymap for the current context and any tasks started from it."""
     _keymap.set(keymap)
+
+
+def set_hint_switch_command(command: str) -> None:
+    """Like `set_hint_keymap`, for the command that must precede each command that edits files."""
+    _switch_command.set(command)
 
 
 def expand_keys(template: str) -> str:

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 from lockwarden.core.sources.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.sources.cli_config.parser.settings import Direct, FilesystemMirror, Method, ProviderInstallation
 from lockwarden.core.sources.http.transport.client_certificates import CLIENT_CERT_VARIABLE, CLIENT_KEY_VARIABLE
+from lockwarden.core.system.on_demand import find_committed_mirror
 from lockwarden.core.system.processes import find_program
 from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.errors import InputError
@@ -120,7 +121,10 @@ def remove_untrusted_mirrors(
     for method in installation.methods:
         match method:
             case FilesystemMirror(path=path) if _is_untrusted(path, client_env, untrusted):
-                skipped.append(path)
+                if (committed := find_committed_mirror(str(client_env.make_absolute(path)))) is None:
+                    skipped.append(path)
+                else:
+                    methods.append(replace(method, path=committed))
             case Direct(unless_in=directories):
                 outside = tuple(
                     directory for directory in directories if not _is_untrusted(directory, client_env, untrusted)
@@ -143,7 +147,8 @@ def check_helper_path(helper: HelperProgram | None, client_env: ClientEnvironmen
 
 def check_source_path(location: str, directory: str | Path, untrusted: UntrustedPaths) -> None:
     """Raise InputError if the change under review can modify a source directory."""
-    if untrusted.locate(location, directory) is not None:
+    path = Path(directory, location)
+    if untrusted.locate(location, directory) is not None and find_committed_mirror(path) != str(path):
         raise InputError(
             f"cannot trust the source {location}: it is inside the working tree, so the change under review "
             "could supply packages that match its own lock file",

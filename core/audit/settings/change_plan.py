@@ -43,7 +43,7 @@ class BasePlan(Struct, frozen=True, kw_only=True):
     def distrusts_checkout(self) -> bool:
         """Whether the sources, settings and programs in the checkout are refused. A chosen base is less strict."""
         if self.origin is BaseOrigin.CHOSEN:
-            return False
+            return self.chosen is not None and self.chosen.is_for_branch
         return bool(self.revision) or self.chosen is not None
 
     @property

@@ -1,20 +1,23 @@
-"""Put a branch into a private repository, or say why a check could not see all of it there."""
+"""Put a branch's merge into a private repository, or say why a check could not see all of it there."""
 
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.commands.branch_review.merge_findings import report_conflict, report_unknown_merge
 from lockwarden.core.commands.branch_review.selection import (
-    format_switch_command,
+    build_empty_error,
+    is_environment_branch,
     read_commit_date,
     resolve_branch,
     select_base,
 )
+from lockwarden.core.commands.branch_review.switching import SwitchCommands
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.model.reviewed_branch import ReviewedBranch
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions
@@ -23,10 +26,12 @@ from lockwarden.core.values.errors import GitError, InputError, UnknownRevisionE
 from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.text.printable import escape_controls
 from lockwarden.core.values.text.shell_words import quote_word
-from lockwarden.core.workspace.git.model import Commit
-from lockwarden.core.workspace.git.private.git_directory import write_git_directory
-from lockwarden.core.workspace.git.private.working_tree import PrivateTree
+from lockwarden.core.workspace.git.model import AutomaticBase, BaseKind, Commit
+from lockwarden.core.workspace.git.private.committed_mirrors import TreeWithMirrors
+from lockwarden.core.workspace.git.private.git_directory import write_git_directory, write_head
+from lockwarden.core.workspace.git.private.merging import Conflict, merge_commits
 from lockwarden.core.workspace.git.repository import Repository, open_repository
+from lockwarden.core.workspace.git.sharing import forget_git_results
 from lockwarden.core.workspace.git.trees import format_git_path
 
 _SUBMODULE_MODE: Final = b"160000"
@@ -60,16 +65,31 @@ def _suggest_step(branch: ReviewedBranch, cause: GitError) -> str:
 
 
 class BranchCheckout(Struct, frozen=True, kw_only=True):
-    """A private repository that has the branch checked out."""
+    """A private repository that has the branch's merge checked out or, if there is none, its own commit."""
 
     branch: ReviewedBranch
     base: Commit
-    has_named_base: bool
+    guessed_target: AutomaticBase | None
+    """The base as a pull request's job would have it. None if the user has named the base."""
+    has_unreviewed_target: bool
+    """Whether the guessed target is a branch such as `staging`, which may already have the branch's first commits."""
+    merge_problem: Problem | None
+    """Why the branch's own commit is checked in place of the merge."""
     own_top: Path
     """The top of the user's working tree."""
     container: Path
     """The temporary directory. Below it, the private repository has the same absolute path as the user's."""
-    tree: PrivateTree
+    tree: TreeWithMirrors
+
+    @property
+    def has_named_base(self) -> bool:
+        return self.guessed_target is None
+
+    @property
+    def merge_result(self) -> FileResult | None:
+        if self.merge_problem is None:
+            return None
+        return FileResult(path=".", problems=(self.merge_problem,), checked="only the branch's own commit")
 
     def to_private(self, path: Path) -> Path:
         """Return the counterpart of an absolute path."""
@@ -87,7 +107,8 @@ class BranchCheckout(Struct, frozen=True, kw_only=True):
     def complete(self, result: RunResult) -> RunResult:
         """Say which branch a result is about. Raises like `require_complete`."""
         self.require_complete()
-        return replace(result, branch=self.branch)
+        files = result.files if self.merge_result is None else (*result.files, self.merge_result)
+        return replace(result, files=files, branch=self.branch)
 
     def require_complete(self) -> None:
         """Call this before showing a result. Raises UnreadableBranchError if the check has missed a file."""
@@ -119,42 +140,86 @@ def check_out_branch(
     """Create the private repository in an empty directory, which the caller deletes. Blocks.
 
     `label` replaces `name` in messages.
-    Raises UnreadableBranchError, or another InputError if the branch or its base is unusable.
+    Raises UnreadableBranchError, NothingToMergeError, or another InputError if the branch or its base is unusable.
     """
     commit = resolve_branch(own, name)
+    commands = SwitchCommands(own)
     branch = ReviewedBranch(
         name=label or name,
         commit=commit.id,
         committed=read_commit_date(own.git, commit.id),
         base="",
-        switch_command=format_switch_command(own, commit),
+        switch_command=commands.format_switch(commit),
     )
     container = Path(os.path.realpath(temporary))
     top = _move_below(container, own.root)
     write_git_directory(own.git, top, commit.id)
     private = open_repository(top, own.git.environ)
-    tree = PrivateTree(private.git, commit.id, own.root)
     try:
         base = select_base(own, private, commit, named_base)
         branch = replace(branch, base=base.name)
-        _reject_changed_submodules(private, base)
+        head, branch, merge_problem = _merge(private, branch, base, commands, is_guess=named_base is None)
+        private = _move_head(private, head, own)
+        changed = _list_changed_paths(private, base)
+        tree = TreeWithMirrors(private.git, head, own.root, changed)
         tree.populate()
     except UnknownRevisionError:
         raise
     except GitError as error:
         raise UnreadableBranchError(branch, error) from error
+
+    edited = frozenset(str(top / os.fsdecode(path)) for path in changed)
+    target = AutomaticBase(
+        kind=BaseKind.TARGET, revision=base.name, edited_paths=edited, applies_rules=True, is_for_branch=True
+    )
     return BranchCheckout(
         branch=branch,
         base=base,
-        has_named_base=named_base is not None,
+        guessed_target=target if named_base is None else None,
+        has_unreviewed_target=named_base is None and is_environment_branch(private.git, base),
+        merge_problem=merge_problem,
         own_top=own.root,
         container=container,
         tree=tree,
     )
 
 
-def _reject_changed_submodules(private: Repository, base: Commit) -> None:
-    """A submodule can have lock files and modules, and its commits are in another repository."""
+class _Merge(NamedTuple):
+    head: str
+    """The commit to check."""
+    branch: ReviewedBranch
+    problem: Problem | None
+
+
+def _merge(
+    private: Repository, branch: ReviewedBranch, base: Commit, commands: SwitchCommands, *, is_guess: bool
+) -> _Merge:
+    """Without a merge, the branch's own commit is still checked, so that a conflict cannot hide a planted hash."""
+    try:
+        merge = merge_commits(private.git, base.id, branch.commit)
+    except GitError as error:
+        return _Merge(branch.commit, replace(branch, is_behind=True), report_unknown_merge(branch, error))
+    if isinstance(merge, Conflict):
+        branch = replace(branch, is_behind=True, conflicts=merge.paths)
+        return _Merge(branch.commit, branch, report_conflict(branch, commands.format_merge(base), is_guess=is_guess))
+    if merge.is_empty:
+        raise build_empty_error(f"merging {escape_controls(branch.name)} leaves {escape_controls(base.name)} as it is")
+
+    branch = replace(branch, is_merged=True, is_behind=merge.commit != branch.commit)
+    if branch.is_behind:  # A fault may exist only in the merge, and can then be repaired only there.
+        branch = replace(branch, switch_command=f"{branch.switch_command} && {commands.format_merge(base)}")
+    return _Merge(merge.commit, branch, None)
+
+
+def _move_head(private: Repository, commit: str, own: Repository) -> Repository:
+    write_head(private.root, commit)
+    private.git.reader.stop_if_idle()
+    forget_git_results(private.root)
+    return open_repository(private.root, own.git.environ)
+
+
+def _list_changed_paths(private: Repository, base: Commit) -> frozenset[bytes]:
+    """Raises GitError for a submodule. It can have lock files and modules, but its commits are not here."""
     options = ("-r", "-z", "--raw", "--no-renames", "--ignore-submodules=none")
     fork_point = private.find_merge_base(base).id
     listing = private.git.check_output("diff-tree", *options, fork_point, "HEAD", "--", operation="compare the branch")
@@ -162,3 +227,4 @@ def _reject_changed_submodules(private: Repository, base: Commit) -> None:
     for change, path in zip(fields[::2], fields[1::2], strict=False):
         if _SUBMODULE_MODE in change.removeprefix(b":").split(b" ")[:2]:
             raise GitError(f"it changes the submodule {format_git_path(path)}", code="submodule")
+    return frozenset(fields[1::2])

@@ -15,14 +15,19 @@ from lockwarden.core.workspace.git.automatic_base import choose_base
 from lockwarden.core.workspace.git.branches import list_shared_branches
 from lockwarden.core.workspace.git.executable import Git
 from lockwarden.core.workspace.git.model import BaseKind, Commit
+from lockwarden.core.workspace.git.private.merging import build_shallow_error
 from lockwarden.core.workspace.git.repository import Repository, open_repository
 from lockwarden.core.workspace.git.revisions import is_shallow
 from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 _OPERATION: Final = "find the branch"
-_HEADS: Final = "refs/heads/"
-_REMOTES: Final = "refs/remotes/"
+HEADS: Final = "refs/heads/"
+REMOTES: Final = "refs/remotes/"
 _NAME_BASE: Final = "name the branch that it would be merged into, as in `--base origin/main`"
+
+
+class NothingToMergeError(InputError):
+    """The target already has the branch's commits or its changes."""
 
 
 def open_own_repository(paths: Sequence[str], environ: Mapping[str, str]) -> Repository:
@@ -47,19 +52,19 @@ def resolve_branch(repository: Repository, name: str) -> Commit:
         return repository.resolve_commit(name)
     except UnknownRevisionError as error:
         # `git switch` accepts a remote's branch without the remote's name, so users will try that here.
-        if error.code == "unknown-revision" and (remote_refs := _list_remote_copies(repository.git, name)):
+        if error.code == "unknown-revision" and (remote_refs := list_remote_copies(repository.git, name)):
             error.hint = f"use `--branch {escape_controls(quote_word(shorten_ref(remote_refs[0])))}`"
         raise
 
 
 def shorten_ref(ref: str) -> str:
-    return ref.removeprefix(_HEADS if ref.startswith(_HEADS) else _REMOTES)
+    return ref.removeprefix(HEADS if ref.startswith(HEADS) else REMOTES)
 
 
-def _list_remote_copies(git: Git, name: str) -> list[str]:
-    listing = git.check_output("for-each-ref", "--format=%(refname)", _REMOTES, operation=_OPERATION)
+def list_remote_copies(git: Git, name: str) -> list[str]:
+    listing = git.check_output("for-each-ref", "--format=%(refname)", REMOTES, operation=_OPERATION)
     refs = os.fsdecode(listing).split("\n")
-    return [ref for ref in refs if ref.removeprefix(_REMOTES).partition("/")[2] == name]
+    return [ref for ref in refs if ref.removeprefix(REMOTES).partition("/")[2] == name]
 
 
 def read_commit_date(git: Git, commit: str) -> datetime | None:
@@ -73,29 +78,6 @@ def parse_date(seconds: bytes) -> datetime | None:
         return datetime.fromtimestamp(int(seconds), tz=UTC)
     except ValueError, OverflowError, OSError:
         return None
-
-
-def format_switch_command(repository: Repository, branch: Commit) -> str:
-    """Return a command that checks out exactly this commit, on its branch if possible."""
-    name = _find_switch_name(repository, branch)
-    if name and name.isprintable() and not name.startswith("-"):
-        return f"git switch {quote_word(name)}"
-    return f"git switch --detach {branch.id[:12]}"
-
-
-def _find_switch_name(repository: Repository, branch: Commit) -> str:
-    name = shorten_ref(branch.ref)
-    if branch.ref.startswith(_REMOTES):
-        name = name.partition("/")[2]
-    # A revision such as `topic~2` or a tag names no branch.
-    is_branch = branch.ref.startswith((_HEADS, _REMOTES)) and not any(sign in name for sign in ("~", "^", "@{"))
-    if not is_branch or name == "HEAD":
-        return ""
-    try:
-        return name if repository.resolve_commit(_HEADS + name).id == branch.id else ""
-    except UnknownRevisionError:
-        # Git creates the local branch only if a single remote has one of that name.
-        return name if _list_remote_copies(repository.git, name) == [branch.ref] else ""
 
 
 def select_base(own: Repository, private: Repository, branch: Commit, named: str | None) -> Commit:
@@ -126,12 +108,11 @@ def _choose_base(private: Repository, branch: Commit) -> Commit:
     for other in sorted(long_lived, key=lambda other: not other.is_mainline):
         if _contains(private.git, other, branch):
             raise _build_merged_error(branch, shorten_ref(other.ref))
-    hint = _NAME_BASE
     if long_lived and is_shallow(private.git):
-        hint = "run `git fetch --unshallow`, so that Git can find the commit that the branch started from"
+        raise build_shallow_error()
     raise InputError(
         f"{escape_controls(branch.name)} has no base: it shares no commit with a long-lived branch, such as main",
-        hint=hint,
+        hint=_NAME_BASE,
     )
 
 
@@ -139,8 +120,17 @@ def _contains(git: Git, base: Commit, branch: Commit) -> bool:
     return git.run("merge-base", "--is-ancestor", branch.id, base.id, operation=_OPERATION).exit_code == 0
 
 
-def _build_merged_error(branch: Commit, base: str) -> InputError:
-    return InputError(
-        f"{escape_controls(base)} already contains {escape_controls(branch.name)}, so there is no change to review",
+def is_environment_branch(git: Git, base: Commit) -> bool:
+    """Return whether the base is a branch such as `staging`, to which commits are pushed without a review."""
+    return any(branch.ref == base.ref and not branch.is_mainline for branch in list_shared_branches(git))
+
+
+def _build_merged_error(branch: Commit, base: str) -> NothingToMergeError:
+    return build_empty_error(f"{escape_controls(base)} already contains {escape_controls(branch.name)}")
+
+
+def build_empty_error(reason: str) -> NothingToMergeError:
+    return NothingToMergeError(
+        f"{reason}, so there is no change to review",
         hint="run `git fetch` if the branch has newer commits. Otherwise pass `--base` with a revision that lacks it",
     )

@@ -69,7 +69,8 @@ class CheckPlan(Struct, frozen=True, kw_only=True):
     def find_fallback(self, error: InputError) -> CheckPlan | None:
         """Return the plan to try if the chosen base may have caused the error. If not, that plan raises it again."""
         base = self.chosen_base
-        if base is None:
+        # A stranger's branch must never get a result under only its own rules.
+        if base is None or base.is_for_branch:
             return None
 
         # 1. If the rules on disk apply, only an error of Git can be due to the base.

@@ -293,10 +293,22 @@ LOCK_FILES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Save the lock file with consistent line endings.",
         severity=Severity.NOTE,
     ),
+    ProblemCode.BRANCH_CONFLICT: ProblemDescription(
+        "branch conflicts with its target",
+        "Git cannot merge the branch into its target, so the check is incomplete. `--branch` has checked only the "
+        "branch's own commit. Merge drivers and `.gitattributes` do not apply, as on most Git hosts.",
+        "Merge the target into the branch, and resolve the conflict. If the branch has another target, pass `--base`.",
+    ),
+    ProblemCode.BRANCH_NOT_MERGED: ProblemDescription(
+        "merge not checked",
+        "`--branch` has checked only the branch's own commit, so the check is incomplete. Git is older than 2.38 and "
+        "both sides change one file, or the clone lacks a file or the commit that the branch started from.",
+        "Install a newer Git, or fetch what the shallow or partial clone lacks.",
+    ),
     ProblemCode.BRANCH_UNREADABLE: ProblemDescription(
         "branch not readable without a checkout",
         "`--branch` needs a Git object that the clone lacks, or a file in Git LFS or in a submodule, so the check is "
-        "incomplete.",
-        "Fetch the missing objects. For Git LFS or a submodule, check the branch out and pass `--base` instead.",
+        "incomplete. It also refuses a branch that changes over 20,000 of the files and directories that it reads.",
+        "Fetch the missing objects. In the other cases, check the branch out and pass `--base` instead.",
     ),
 }

@@ -4,6 +4,7 @@ from typing import Final
 
 from lockwarden.core.reports.markdown.escaping import escape_markdown, format_code_span, format_table_row
 from lockwarden.core.reports.markdown.page import MarkdownPage, Rank
+from lockwarden.core.reports.model.editing_commands import prefix_edits
 from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.reports.model.report import (
     OLD_PROBLEMS_TITLE,
@@ -31,7 +32,8 @@ _RANKS: Final = {Severity.ERROR: Rank.HIGH, Severity.WARNING: Rank.MEDIUM, Sever
 
 
 def markdown_report(result: RunResult, *, verbose: bool = False, quiet: bool = False) -> str:
-    return render_markdown(build_report(result, verbose=verbose, quiet=quiet))
+    page = render_markdown(build_report(result, verbose=verbose, quiet=quiet))
+    return page if result.branch is None else prefix_edits(page, result.branch.switch_command)
 
 
 def render_markdown(report: Report) -> str:

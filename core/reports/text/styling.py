@@ -13,12 +13,12 @@ from lockwarden.core.values.text.terminals import GlyphSet, convert_to_ascii
 
 _MIN_WIDTH: Final = 40
 """Narrower terminals get no wrapping, which would leave more indentation than text."""
-_COMMAND: Final = r"""`lockwarden (?>'[^']*+'|"'"|[^`])*+`"""
+_COMMAND: Final = r"""`(?:lockwarden|git) (?>'[^']*+'|"'"|[^`])*+`"""
 """A quoted path may contain a backtick."""
 _WORD: Final = LazyPattern(rf" *(?:{_COMMAND}|`[^`]{{1,70}}`|[^ ])+")
 """A word with its leading spaces. Code in backticks is one word, so that it can be copied.
 
-Lockwarden's own commands stay whole at any length. After a line break, a shell would run the command without its
+Lockwarden's and Git's commands stay whole at any length. After a line break, a shell would run the command without its
 remaining paths, and then run the next path as a program.
 """
 _GAP: Final = "  "

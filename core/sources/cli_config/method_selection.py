@@ -11,6 +11,7 @@ from lockwarden.core.sources.cli_config.parser.settings import (
     Method,
     ProviderInstallation,
 )
+from lockwarden.core.system.on_demand import demand
 from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.origins import BY_DEFAULT
@@ -62,6 +63,7 @@ def serves_provider(
 
 
 def _is_directory(path: PurePath) -> bool:
+    demand(Path(path))
     try:
         return Path(path).is_dir()
     except OSError, ValueError:

@@ -15,6 +15,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.system.on_demand import demand, demand_directory, list_offered_names
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.errors import (
@@ -93,6 +94,7 @@ def find_provider(
     Raises NotThereError if `base` is not a directory, which Terraform treats as empty. Raises NoAnswerError if it is
     missing or unreadable, or if the search exceeds `limit` entries.
     """
+    demand(base)
     if _is_non_directory(base):
         raise _make_non_directory_error(base)
     search = _Search(address, packed, limit)
@@ -102,6 +104,7 @@ def find_provider(
         for namespace in search.iter_directories(host, search.is_namespace):
             for directory in search.iter_directories(namespace, search.is_type):
                 directories.append(directory)
+                demand_directory(directory)
                 packages += search.iter_packages(directory)
     ignored = tuple(f"{format_relative_path(base, path)}: {reason}" for path, reason in search.ignored)
     return LocalProvider(packages=tuple(packages), folders=tuple(directories), ignored=ignored)
@@ -146,6 +149,8 @@ class _Search:
             return False
 
     def iter_directories(self, parent: Path, matches: Callable[[str], bool]) -> Iterator[Path]:
+        for name in filter(matches, list_offered_names(Path(os.path.realpath(parent)))):
+            demand(parent / name)
         for path in self._list_entries(parent):
             if not matches(path.name):
                 continue

@@ -150,6 +150,8 @@ class AutomaticBase(Struct, frozen=True, kw_only=True):
     """The absolute paths that the commits since the merge base add, edit or delete."""
     applies_rules: bool = False
     """Whether the base's policy and approvals apply, as well as those on disk."""
+    is_for_branch: bool = False
+    """Whether `--branch` has chosen it. The files are then distrusted, as with a named base."""
     failure: str = ""
     """Why `revision` is empty."""
     remedy: str = ""

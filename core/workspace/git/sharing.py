@@ -27,6 +27,11 @@ def share_git_results() -> Iterator[None]:
         _shared.reset(token)
 
 
+def forget_git_results(directory: Path) -> None:
+    """Call this after moving a private repository's HEAD."""
+    (_shared.get() or {}).pop(directory, None)
+
+
 def compute_once_per_run[T](directory: Path, key: Hashable, compute: Callable[[], T]) -> T:
     """Return the run's result for a repository and key. Outside a run, always call `compute`."""
     by_directory = _shared.get()

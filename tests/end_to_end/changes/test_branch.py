@@ -96,7 +96,7 @@ def test_the_result_is_that_of_a_checkout(team, change, expected):
     team.project.write({f"dev/{LOCK_FILE}": "unfinished {", POLICY: "unfinished {"})
     before = take_snapshot(team)
 
-    result = team.run("check", "--branch", BOT, *AS_JSON, expected=in_checkout.code)
+    result = team.run("check", "--branch", BOT, "--base", "origin/main", ".", *AS_JSON, expected=in_checkout.code)
 
     report = result.report
     branch = report.pop("branch")
@@ -149,7 +149,7 @@ def test_a_hint_checks_the_branch_out_before_it_writes(team):
     push_branch(team, "bot", lambda team: team.project.write({"dev/main.tf": require_widget("> 1.0.0") + BACKEND}))
     team.git("remote", "add", "origin", "https://git.example.test/infra.git")
 
-    assert "`git switch bot && lockwarden fix dev`" in team.run("check", "--branch", BOT, expected=1).out
+    assert "`git switch --no-overwrite-ignore bot && lockwarden fix dev`" in team.run("check", "--branch", BOT, expected=1).out
     team.git("switch", "bot")
     team.run("fix", "dev")
 

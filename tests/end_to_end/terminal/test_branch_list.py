@@ -135,7 +135,7 @@ def test_each_key_that_would_write_names_the_command_to_switch(team):
         assert team.git("rev-parse", "--short=8", "planted").strip() in driver.lines[1]
         for keys in ("space", "f", "w", "e", "E", "X", "R", "K t", "T", "e", "escape s t"):
             await driver.press(*keys.split())
-            assert "`git switch planted`" in driver.message, keys
+            assert "`git switch --no-overwrite-ignore planted`" in driver.message, keys
         await driver.press("escape", "b")
         assert driver.screen is driver.review_screen
         await driver.press("q")

@@ -2,6 +2,7 @@
 
 import hashlib
 import os
+import re
 import shutil
 import struct
 from collections.abc import Iterable, Sequence
@@ -39,7 +40,7 @@ def write_git_directory(lender: Git, top: Path, commit: str) -> None:
     directory = top / ".git"
     for name in ("objects/info", "refs", "info"):
         (directory / name).mkdir(parents=True)
-    (directory / "HEAD").write_text(f"{commit}\n", encoding="ascii")
+    write_head(top, commit)
     (directory / "config").write_bytes(_render_configuration(lender, commit))
     (directory / "info/sparse-checkout").touch()
     (directory / LENDER_FILE).symlink_to(lender.directory)
@@ -51,6 +52,10 @@ def write_git_directory(lender: Git, top: Path, commit: str) -> None:
         with suppress(FileNotFoundError):
             shutil.copyfile(lent / name, directory / name)
     _copy_refs(lender, directory)
+
+
+def write_head(top: Path, commit: str) -> None:
+    (top / ".git/HEAD").write_text(f"{commit}\n", encoding="ascii")
 
 
 def _render_configuration(lender: Git, commit: str) -> bytes:
@@ -65,8 +70,20 @@ def _render_configuration(lender: Git, commit: str) -> bytes:
     for record in listing.split(b"\0")[:-1]:
         key, has_value, value = record.partition(b"\n")
         remote, _, name = key.removeprefix(b"remote.").rpartition(b".")
+        if name == b"url":
+            value = _remove_login(value)
         lines.append(b"[remote %s]\n%s = %s" % (_quote(remote), name, _quote(value if has_value else b"true")))
     return b"\n".join(lines) + b"\n"
+
+
+def _remove_login(url: bytes) -> bytes:
+    """A killed process leaves the private repository behind. A token can be the user, the password or in the query."""
+    scheme, separator, rest = url.partition(b"://")
+    if not separator:  # A path, or the short form of SSH, which has no password.
+        return url
+    authority, slash, path = rest.partition(b"/")
+    host = authority.rpartition(b"@")[2]
+    return scheme + separator + re.split(rb"[?#]", host + slash + path)[0]
 
 
 def _quote(text: bytes) -> bytes:

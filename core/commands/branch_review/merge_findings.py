@@ -1,0 +1,34 @@
+"""The findings for a branch whose own commit is checked in place of its merge. Such a review never passes."""
+
+from lockwarden.core.reports.model.reviewed_branch import ReviewedBranch
+from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.errors import GitError
+from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.amounts import summarize_names
+from lockwarden.core.values.text.printable import escape_controls
+
+
+def report_conflict(branch: ReviewedBranch, merge_command: str, *, is_guess: bool) -> Problem:
+    base = escape_controls(branch.base)
+    paths = tuple(map(escape_controls, branch.conflicts))
+    hint = f"have its author or bot update the branch, or run `{branch.switch_command} && {merge_command}`"
+    if any(path.endswith(LOCK_FILE_NAME) for path in paths):
+        hint += ". Then merge the lock files with Lockwarden's `resolve` command"
+    if is_guess:
+        hint += f". If the branch is not meant for {base}, name its target with `--base`"
+    return Problem(
+        code=ProblemCode.BRANCH_CONFLICT,
+        severity=Severity.WARNING,
+        message=f"the branch conflicts with {base}" + (f" in {summarize_names(paths, 5)}" if paths else ""),
+        hint=hint,
+    )
+
+
+def report_unknown_merge(branch: ReviewedBranch, cause: GitError) -> Problem:
+    return Problem(
+        code=ProblemCode.BRANCH_NOT_MERGED,
+        severity=Severity.WARNING,
+        message=f"the merge of the branch and {escape_controls(branch.base)} was not checked: {cause.message}",
+        hint=cause.hint,
+    )

@@ -1,0 +1,77 @@
+"""The Git commands that give the user the reviewed files. They neither destroy a file nor run the branch's code."""
+
+import os
+from pathlib import Path
+from typing import Final
+
+from lockwarden.core.commands.branch_review.selection import HEADS, REMOTES, list_remote_copies, shorten_ref
+from lockwarden.core.values.errors import UnknownRevisionError
+from lockwarden.core.values.text.shell_words import quote_word
+from lockwarden.core.workspace.git.model import Commit
+from lockwarden.core.workspace.git.repository import Repository
+
+_OPERATION: Final = "find the hooks"
+_KEEP_IGNORED: Final = "--no-overwrite-ignore"
+"""A branch can commit `terraform.tfstate`. By default, Git replaces the user's ignored file of that name."""
+_HOOKS: Final = (
+    *("post-checkout", "post-index-change", "reference-transaction"),
+    *("pre-merge-commit", "prepare-commit-msg", "commit-msg", "post-merge"),
+)
+"""The hooks that `git switch` and `git merge` run."""
+_SHORT_ID_LENGTH: Final = 12
+
+
+class SwitchCommands:
+    """Formats commands for the user's repository. Blocks."""
+
+    def __init__(self, repository: Repository) -> None:
+        self._repository = repository
+        self._git = f"git -c core.hooksPath={os.devnull}" if _has_hooks_in_checkout(repository) else "git"
+
+    def format_switch(self, branch: Commit) -> str:
+        """Return a command that checks out exactly this commit, on its branch if possible."""
+        name = find_switch_name(self._repository, branch)
+        target = quote_word(name) if _can_be_pasted(name) else f"--detach {branch.id[:_SHORT_ID_LENGTH]}"
+        return f"{self._git} switch {_KEEP_IGNORED} {target}"
+
+    def format_merge(self, base: Commit) -> str:
+        name = quote_word(base.name) if _can_be_pasted(base.name) else base.id[:_SHORT_ID_LENGTH]
+        return f"{self._git} merge {_KEEP_IGNORED} --no-edit {name}"
+
+
+def _can_be_pasted(name: str) -> bool:
+    """A backtick would end the command in a hint."""
+    return bool(name) and name.isprintable() and not name.startswith("-") and "`" not in name
+
+
+def find_switch_name(repository: Repository, branch: Commit) -> str:
+    """Return the name for which `git switch` checks out exactly this commit, or an empty string."""
+    name = shorten_ref(branch.ref)
+    if branch.ref.startswith(REMOTES):
+        name = name.partition("/")[2]
+    # A revision such as `topic~2` or a tag names no branch.
+    is_branch = branch.ref.startswith((HEADS, REMOTES)) and not any(sign in name for sign in ("~", "^", "@{"))
+    if not is_branch or name == "HEAD":
+        return ""
+    try:
+        return name if repository.resolve_commit(HEADS + name).id == branch.id else ""
+    except UnknownRevisionError:
+        # Git creates the local branch only if a single remote has one of that name.
+        return name if list_remote_copies(repository.git, name) == [branch.ref] else ""
+
+
+def _has_hooks_in_checkout(repository: Repository) -> bool:
+    """Return whether a switch replaces the hooks with the branch's. Some teams link `.git/hooks` to the checkout."""
+    git, top = repository.git, repository.root
+    listing = git.run("config", "-z", "--type=path", "--get-all", "core.hooksPath", operation=_OPERATION).stdout
+    # The last value is the one that turns the hooks off for Lockwarden's own commands.
+    configured = os.fsdecode(listing).split("\0")[:-2]
+    if configured:
+        directory = top / configured[-1]
+    else:
+        common = git.check_output("rev-parse", "--git-common-dir", operation=_OPERATION)
+        directory = top / os.fsdecode(common.removesuffix(b"\n")) / "hooks"
+
+    # The branch can also replace a symlink on the way, so the path counts both as written and as resolved.
+    paths = (os.path.normpath(directory), *(os.path.realpath(directory / name) for name in _HOOKS))
+    return any(path.is_relative_to(top) and not path.is_relative_to(top / ".git") for path in map(Path, paths))
