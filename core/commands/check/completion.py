@@ -19,6 +19,7 @@ from lockwarden.core.commands.check.late_findings import remove_late_findings
 from lockwarden.core.commands.loading.state import LoadedState
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.system.on_demand import is_supplying
 from lockwarden.core.values.errors import UnknownRevisionError
 
 if TYPE_CHECKING:
@@ -52,6 +53,7 @@ def complete_result(
 
     # 4. Report the sources that the change edits, if they confirm the added hashes.
     result = steps.report_edited_sources(result)
+    result = steps.report_branch_packages(result)
 
     # 5. If the change edits the rules, check the roots that they govern under the old and the new rules.
     return steps.compare_rules(result)
@@ -127,6 +129,13 @@ class _Steps(Struct, frozen=True, kw_only=True):
         from lockwarden.core.commands.check.edited_sources import report_edited_sources
 
         return report_edited_sources(result, base, self.finder)
+
+    def report_branch_packages(self, result: RunResult) -> RunResult:
+        if not is_supplying():
+            return result
+        from lockwarden.core.commands.check.branch_mirrors import report_branch_packages
+
+        return report_branch_packages(result)
 
     def compare_rules(self, result: RunResult) -> RunResult:
         if result.rules is None:

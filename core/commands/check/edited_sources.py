@@ -23,7 +23,8 @@ from lockwarden.core.workspace.git.untrusted_paths import reaches_any
 
 def report_edited_sources(result: RunResult, base: AutomaticBase, finder: ContextFinder) -> RunResult:
     """Raises GitError."""
-    configuration_files = () if result.configuration is None else result.configuration.files
+    # `--branch` has read the configuration from the target.
+    configuration_files = () if result.configuration is None or base.is_for_branch else result.configuration.files
     paths = (file.path for file in configuration_files if reaches_any(file.path, base.edited_paths))
     for_all = [_warn("the CLI configuration", path) for path in paths]
     directories = (source.location for source in result.sources if not source.kind.traits.is_remote)

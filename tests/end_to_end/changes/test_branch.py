@@ -112,7 +112,7 @@ def summarize(value):
     if isinstance(value, list):
         return list(map(summarize, value))
     if isinstance(value, dict):
-        return {key: summarize(item) for key, item in value.items() if key != "hint"}
+        return {key: summarize(item) for key, item in value.items() if key not in {"hint", "remedy"}}
     return value
 
 
@@ -149,7 +149,10 @@ def test_a_hint_checks_the_branch_out_before_it_writes(team):
     push_branch(team, "bot", lambda team: team.project.write({"dev/main.tf": require_widget("> 1.0.0") + BACKEND}))
     team.git("remote", "add", "origin", "https://git.example.test/infra.git")
 
-    assert "`git switch --no-overwrite-ignore bot && lockwarden fix dev`" in team.run("check", "--branch", BOT, expected=1).out
+    assert (
+        "`git switch --no-overwrite-ignore bot && lockwarden fix dev`"
+        in team.run("check", "--branch", BOT, expected=1).out
+    )
     team.git("switch", "bot")
     team.run("fix", "dev")
 
