@@ -112,6 +112,9 @@ async def download_modules(
         )
 
     fetched = earlier or _open_fetched(runtime)
+    if runtime.withholding is not None:
+        runtime.withholding.has_modules |= bool(list_pending())
+        return fetched
     download = partial(
         _download_levels, list_pending, model.downloads, fetched, options, runtime, model.apply_downloads
     )

@@ -447,6 +447,8 @@ class HttpClient:
                 code=ProblemCode.OFFLINE,
                 hint=Hint("run again without `--offline`", Action.QUERY_ONLINE),
             )
+        if stage is Stage.PACKAGE and self.settings.refuse_package is not None:
+            self.settings.refuse_package(get_url_host(initial_url))
         self._secrets |= select_distinctive_secrets(extract_secrets(headers))
         return HttpRequest(
             url=initial_url,

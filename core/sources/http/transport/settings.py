@@ -36,6 +36,8 @@ class HttpSettings(Struct, frozen=True, kw_only=True):
     """Normalised `host` or `host:port` values for which the user allows plain HTTP."""
     allows_redirect: Callable[[str], bool] | None = None
     """Decides on each URL on another host that a redirect leads to. None allows all."""
+    refuse_package: Callable[[str], None] | None = None
+    """Receives the host of each package that would be requested, and raises a SourceError. None allows them all."""
     offline: bool = False
     """Whether network access is disabled."""
     jitter: float = 0.0
