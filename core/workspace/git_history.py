@@ -107,6 +107,7 @@ class GitHistory(Struct, frozen=True, kw_only=True):
     ) -> Comparison:
         """Add the history to the sides. It shows whether a hash belonged to another version, and who may sign."""
         from lockwarden.core.workspace.baseline.history import find_previous_locks
+        from lockwarden.core.workspace.baseline.locked_releases import load_base_locks
 
         history = find_previous_locks(baseline, lock_file, sides, self.caches.histories, self.second_reader)
         # The repair of an unreadable file must not bring in a new signer.
@@ -114,7 +115,11 @@ class GitHistory(Struct, frozen=True, kw_only=True):
         if sides and not select_accepted_sides(sides):
             readable = (replace(self._add_last_readable(sides[0], lock_file, baseline), unreadable=""),)
         precedents = self._search_precedents(lock_file.providers, lock_file, baseline, readable, context)
-        return Comparison(sides=sides, history=history, precedents=precedents)
+        comparison = Comparison(sides=sides, history=history, precedents=precedents)
+        if not any(map(comparison.has_gained, lock_file.providers)):
+            return comparison
+        commits = (side.commit for side in select_accepted_sides(readable))
+        return replace(comparison, base_locks=load_base_locks(baseline, commits, self.second_reader))
 
     def _search_precedents(
         self,
@@ -235,6 +240,17 @@ class GitHistory(Struct, frozen=True, kw_only=True):
         further_sides = self.load_sides(baseline, lock_file)[1:] if is_merge else ()
         # An unreadable file is compared with its last readable version.
         return baseline, (replace(side, unreadable=""), *further_sides)
+
+    def prepare_write(self, lock_file: LockFile, context: ReviewContext) -> ReviewContext:
+        """Add what the roots lock at the base of a plain check. Without a commit, there is nothing to add."""
+        from lockwarden.core.workspace.baseline.locked_releases import load_base_locks
+
+        path = Path(lock_file.path)
+        with suppress(GitError, ToolError):
+            baseline = self.find_baselines(path, self.choose_base(path))[-1]
+            base_locks = load_base_locks(baseline, (commit.id for _, commit in baseline.sides), self.second_reader)
+            return replace(context, change=replace(context.change, base_locks=base_locks, is_for_write=True))
+        return context
 
     def list_accepted_releases(
         self, address: ProviderAddress, path: Path, context: ReviewContext

@@ -11,6 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from lockwarden.core.review.changes.base_locks import BaseLocks
 from lockwarden.core.review.changes.comparison import Comparison
 from lockwarden.core.review.changes.model import BaseSide, SideRole
 from lockwarden.core.review.changes.other_versions import VersionHashes
@@ -105,6 +106,8 @@ CONTEXT_FIELDS = {
     "sides": (side(OLD), side(present=False, name="MERGE_HEAD")),
     "history": OTHER_VERSION,
     "precedents": {(PUBLIC, VERSION): Precedents(others=(OLD,), audits=(OLD_AUDIT,))},
+    "base_locks": BaseLocks(({PUBLIC: {VERSION: {frozenset(HASHES): ["other"]}}},)),
+    "is_for_write": True,
     "view_only": True,
     "edits_only_rules": True,
     "real_path": Path("/prod/.terraform.lock.hcl"),

@@ -15,6 +15,7 @@ from lockwarden.core.commands.init.omissions import (
     warn_about_missing_platforms,
     warn_about_unofficial_keys,
 )
+from lockwarden.core.commands.init.roots import has_all_lock_files
 from lockwarden.core.commands.steps import Warn
 from lockwarden.core.review.outages.failed_requests import has_no_registry_host
 from lockwarden.core.review.review import Review
@@ -45,7 +46,13 @@ def build_starter_policy(
 
     undecided = find_undecided_signers(reviews)
     proposed = propose_policy(
-        audits, lock_files, today=today, platforms=platforms, approved=approved, undecided=undecided
+        audits,
+        lock_files,
+        today=today,
+        platforms=platforms,
+        approved=approved,
+        undecided=undecided,
+        has_all_lock_files=has_all_lock_files(lock_files, finder),
     )
     content = b"\n".join(filter(None, (proposed, _propose_signers(lock_files, finder))))
     if options.with_origin or _installs_from_mirrors(runtime):

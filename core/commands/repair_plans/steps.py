@@ -140,6 +140,7 @@ async def _add_precedents(jobs: Sequence[FixJob], finder: ContextFinder) -> None
     on_disk = _list_distinct_entries(jobs)
     wanted: defaultdict[Releases, list[tuple[Precedents, ReviewContext]]] = defaultdict(list)
     for job in jobs:
+        _add_base_locks(job, finder)
         search_base = finder.history.open_precedent_search(job.target.lock_file, job.target.context)
         for index, plan in enumerate(job.plans):
             previous = None if plan.previous is None else plan.previous.entry
@@ -148,6 +149,13 @@ async def _add_precedents(jobs: Sequence[FixJob], finder: ContextFinder) -> None
             wanted[job.releases].append((precedents, job.target.context))
     for releases, batch in wanted.items():
         await audit_precedents(batch, releases)
+
+
+def _add_base_locks(job: FixJob, finder: ContextFinder) -> None:
+    """The name of a new provider is compared with those of all roots."""
+    lock_file = job.target.lock_file
+    if any(lock_file.provider(plan.draft.address) is None for plan in job.plans):
+        job.target = replace(job.target, context=finder.history.prepare_write(lock_file, job.target.context))
 
 
 def _list_distinct_entries(jobs: Sequence[FixJob]) -> list[LockedProvider]:

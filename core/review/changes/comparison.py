@@ -8,6 +8,7 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 
 from lockwarden.core.authentication.evidence.source_answers import Audit
+from lockwarden.core.review.changes.base_locks import BaseLocks
 from lockwarden.core.review.changes.model import BaseSide, SideRole, filter_comparable_sides
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.changes.precedents import Precedents, Release, identify_release
@@ -25,6 +26,10 @@ class Comparison(Struct, frozen=True, kw_only=True):
     """Entries from the base's history, for providers that gained hashes."""
     precedents: Mapping[Release, Precedents] = field(default_factory=dict)
     """For each new release of a provider without pins. A command that writes has these even without sides."""
+    base_locks: BaseLocks | None = None
+    """What all roots lock at the base. It is read only if the lock file gains something, or a write may add to it."""
+    is_for_write: bool = False
+    """Whether a command is about to add hashes, which a check will then compare with `base_locks`."""
     view_only: bool = False
     """Whether `sides` only display uncommitted changes. The working tree's rules apply and changes cannot fail."""
     edits_only_rules: bool = False
@@ -49,12 +54,24 @@ class Comparison(Struct, frozen=True, kw_only=True):
         hash_sets = (record.hashes for record in self.history.get(entry.address, ()) if record.version == entry.version)
         return frozenset[Hash]().union(*hash_sets)
 
+    def find_accepted_hashes(self, entry: LockedProvider) -> frozenset[Hash]:
+        """Return the hashes that any root locks for the entry's release at the base, or has locked in its history."""
+        hashes = self.find_previously_locked(entry)
+        if self.base_locks is None:
+            return hashes
+        return hashes | self.base_locks.find_hashes(entry.address, entry.version)
+
     def find_added_hashes(self, entry: LockedProvider) -> frozenset[Hash]:
         """Return the entry's hashes that no side has."""
         if not self.can_compare:
             return frozenset()
         earlier = (side.get_entry(entry.address) for side in self.sides)
         return entry.hash_set.difference(*(old.hash_set for old in earlier if old is not None))
+
+    def has_gained(self, entry: LockedProvider) -> bool:
+        """Return whether a side lacks the entry, or every side lacks one of its hashes."""
+        is_new = any(side.get_entry(entry.address) is None for side in filter_comparable_sides(self.sides))
+        return is_new or bool(self.find_added_hashes(entry))
 
     def find_removed_hashes(self, entry: LockedProvider) -> frozenset[Hash]:
         """Return the hashes that every side locks for the same version and the entry lacks."""

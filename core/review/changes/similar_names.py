@@ -13,7 +13,7 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
 KNOWN_NAMESPACES: Final = frozenset({"hashicorp", "opentofu"})
-"""Always compared, in addition to the lock file's namespaces."""
+"""Always compared, in addition to the caller's namespaces."""
 
 _MIN_TYPO_LENGTH: Final = 5
 """Shorter names are one edit apart too often by chance."""
@@ -68,17 +68,17 @@ class LookalikeName(Struct, frozen=True):
     known: str
 
 
-def find_lookalike_names(address: ProviderAddress, known: Iterable[ProviderAddress]) -> tuple[LookalikeName, ...]:
+def find_lookalike_names(
+    address: ProviderAddress, *, hosts: Iterable[str] = (), namespaces: Iterable[str] = ()
+) -> tuple[LookalikeName, ...]:
     """Return the parts of `address` that resemble, but differ from, a known host or namespace.
 
     The default registries and `KNOWN_NAMESPACES` are always known.
     """
-    return tuple(_iter_lookalikes(address, tuple(known)))
+    return tuple(_iter_lookalikes(address, {*DEFAULT_REGISTRIES, *hosts}, {*KNOWN_NAMESPACES, *namespaces}))
 
 
-def _iter_lookalikes(address: ProviderAddress, known: tuple[ProviderAddress, ...]) -> Iterator[LookalikeName]:
-    hosts = DEFAULT_REGISTRIES | {other.hostname.display for other in known}
-    namespaces = KNOWN_NAMESPACES | {other.namespace for other in known}
+def _iter_lookalikes(address: ProviderAddress, hosts: set[str], namespaces: set[str]) -> Iterator[LookalikeName]:
     for part, name, others in (("host", address.hostname.display, hosts), ("namespace", address.namespace, namespaces)):
         matches = sorted(other for other in others if looks_like(name, other)) if name not in others else []
         if matches:

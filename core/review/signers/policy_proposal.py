@@ -45,6 +45,7 @@ def propose_policy(
     platforms: Collection[Platform] = (),
     approved: Collection[DownloadedPackage] = (),
     undecided: Collection[ProviderAddress] = (),
+    has_all_lock_files: bool = False,
 ) -> bytes:
     """Return a policy that the lock files satisfy, as far as the audits could confirm.
 
@@ -62,7 +63,7 @@ def propose_policy(
     parts = [_HEADER.format(day=today.isoformat())]
     parts += [block for _, block in sorted(_render_key_blocks(entries, keys, today))]
     parts += [_render_comment(lines) for lines in propose_other_signers(by_release.values())]
-    parts += _render_requirements(entries, platforms)
+    parts += _render_requirements(entries, platforms, has_all_lock_files=has_all_lock_files)
     parts += _render_caveats(entries)
     return "\n".join(parts).encode("utf-8", "replace")
 
@@ -171,7 +172,9 @@ def _get_namespace(address: ProviderAddress) -> tuple[str, str]:
     return address.sort_key[:2]
 
 
-def _render_requirements(entries: Sequence[EntrySigners], named: Collection[Platform]) -> Iterator[str]:
+def _render_requirements(
+    entries: Sequence[EntrySigners], named: Collection[Platform], *, has_all_lock_files: bool
+) -> Iterator[str]:
     """Require what all entries already satisfy. Require signatures and platforms only of providers that have them."""
     if not entries:
         return
@@ -184,6 +187,9 @@ def _render_requirements(entries: Sequence[EntrySigners], named: Collection[Plat
     settings += [("schemes", schemes)] if schemes else []
     hosts = {entry.entry.address.hostname.ascii: entry.entry.address.hostname.display for entry in entries}
     settings.append(("hosts", tuple(hosts[key] for key in sorted(hosts))))
+    # A new root without a lock file would evade every pin.
+    if has_all_lock_files:
+        settings.append(("lock_file", True))
     yield format_hcl_block(REQUIRE, "", settings)
     for requirement in partial:
         yield _render_partial_requirement(requirement, schemes, entries)

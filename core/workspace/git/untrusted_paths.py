@@ -101,6 +101,16 @@ def remove_untrusted_programs(environ: Mapping[str, str], directory: str, untrus
     return sanitized
 
 
+def search_checkouts_last(environ: Mapping[str, str], directory: str, checkouts: UntrustedPaths) -> dict[str, str]:
+    """Return an environment in which a program of the working trees runs only if there is no other of its name."""
+    reordered = dict(environ)
+    if "PATH" in reordered:
+        entries = reordered["PATH"].split(os.pathsep)
+        entries.sort(key=lambda entry: _has_untrusted_programs(entry, directory, checkouts))
+        reordered["PATH"] = os.pathsep.join(entries)
+    return reordered
+
+
 def _has_untrusted_programs(entry: str, directory: str, untrusted: UntrustedPaths) -> bool:
     """Decide on one entry of PATH. A directory such as `~/bin` can have a symlink to a program in the working tree."""
     links = filter(os.path.islink, (Path(directory, entry, name) for name in _REQUIRED_PROGRAMS))

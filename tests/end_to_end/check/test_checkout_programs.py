@@ -16,21 +16,21 @@ git commit -m Change; git switch --create other HEAD~
 sed -i.old 's/"1.0.0"/"1.0.0" # Held/' dev/{LOCK_FILE}; git commit -am Hold
 ! git merge -
 """
-NOTHING, BOTH = set(), {"git", "gpg"}
 RUNS = [
-    ("check --base=HEAD", "", NOTHING),
-    ("check --affected-only", "", NOTHING),
-    ("check --affected-only --base=HEAD", f"{COMMITTED}; echo >>dev/main.tf", NOTHING),
-    ("fix --base=HEAD", "", NOTHING),
-    ("modules -r --base=HEAD", "", NOTHING),
-    ("modules --pin --base=HEAD", "", NOTHING),
-    (f"{HOOK} --", "", NOTHING),
-    (f"{HOOK} --modules --", "", NOTHING),
-    (f"{HOOK} --", FIRST_COMMIT, NOTHING),
-    ("resolve", CONFLICT, NOTHING),
-    ("organisation .", COMMITTED, NOTHING),
-    ("check", "", BOTH),
-    ("fix --names-follow --", "", BOTH),
+    ("check --base=HEAD", ""),
+    ("check --affected-only", ""),
+    ("check --affected-only --base=HEAD", f"{COMMITTED}; echo >>dev/main.tf"),
+    ("fix --base=HEAD", ""),
+    ("modules -r --base=HEAD", ""),
+    ("modules --pin --base=HEAD", ""),
+    (f"{HOOK} --", ""),
+    (f"{HOOK} --modules --", ""),
+    (f"{HOOK} --", FIRST_COMMIT),
+    ("resolve", CONFLICT),
+    ("organisation .", COMMITTED),
+    ("check", ""),
+    ("modules -r", ""),
+    ("fix --names-follow --", ""),
 ]
 
 
@@ -55,10 +55,22 @@ def run_with_path(team: Team, command: str, first: Path, **variables: str) -> No
     runner.run_subprocess(*command.split(), folder=team.project.directory, expected=0, PATH=path, **variables)
 
 
-@pytest.mark.parametrize(("command", "script", "started"), RUNS, ids=[run[0] for run in RUNS])
-def test_programs_that_a_run_starts(two_roots: Team, marks: Path, command: str, script: str, started: set[str]) -> None:
+@pytest.mark.parametrize(("command", "script"), RUNS, ids=[run[0] for run in RUNS])
+def test_programs_that_a_run_starts(two_roots: Team, marks: Path, command: str, script: str) -> None:
     run_shell(two_roots, script)
     run_with_path(two_roots, command, two_roots.project.directory / "bin", LOCKWARDEN_LOG=str(marks.with_name("log")))
+    assert not list(marks.iterdir())
+
+
+@pytest.mark.parametrize(("system_gpg", "started"), [("", {"gpg"}), ("gpg", set())])
+def test_plain_check_runs_the_checkouts_gpg_only_if_there_is_no_other(
+    two_roots: Team, marks: Path, system_gpg: str, started: set[str]
+) -> None:
+    top = two_roots.project.directory
+    run_shell(two_roots, 'mkdir ../system; ln -s "$(command -v git)" ../system')
+    if system_gpg:
+        run_shell(two_roots, f'ln -s "$(command -v gpg)" ../system/{system_gpg}')
+    two_roots.project.lockwarden.run("check", folder=top, expected=0, PATH=f"{top}/bin:{top.with_name('system')}")
     assert {mark.name for mark in marks.iterdir()} == started
 
 

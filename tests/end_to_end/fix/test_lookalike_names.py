@@ -42,7 +42,7 @@ def start_with(project, namespace):
 @pytest.mark.parametrize("options", [(), ("--dry-run",)])
 @pytest.mark.parametrize(
     ("committed", "required", "warns"),
-    [("datadog", "datad0g", True), ("elastic", "hashicrop", True), ("elastic", "datadog", False)],
+    [("datadog", "datad0g", True), ("elastic", "hashicrop", True), ("elastic", "datadog", True)],
 )
 def test_new_name_is_compared_with_the_committed_and_the_official_ones(project, committed, required, warns, options):
     start_with(project, committed)
@@ -58,6 +58,19 @@ def test_new_root_outside_a_repository_gets_the_warning(project):
     require(project, "hashicrop")
     report = json.loads(project.run("fix", "--format=json").out)
     assert CODE in json.dumps(report)
+
+
+@pytest.mark.usefixtures("world")
+@pytest.mark.parametrize("is_known", [True, False])
+def test_new_root_is_compared_with_the_other_roots(project, is_known):
+    for root, namespace in {"one": "datadog", "two": "elastic" if is_known else "datadog"}.items():
+        configuration = render_configuration({f"{namespace}/widget": ""})
+        project.write({f"{root}/main.tf": configuration, f"{root}/{LOCK_FILE}": project.render(namespace)})
+    project.commit()
+    project.write({"new/main.tf": render_configuration({"elastic/widget": ""})})
+
+    assert (CODE in list_codes(project.run("fix", "new").out)) is not is_known
+    assert (CODE in list_codes(project.check("new", "--base=HEAD").out)) is not is_known
 
 
 @pytest.mark.usefixtures("world")

@@ -54,6 +54,18 @@ def test_written_policy_is_at_repository_root_and_passes(
     lockwarden.run("check", folder=workspace.folder, expected=0)
 
 
+@pytest.mark.parametrize("has_unlocked_root", [True, False])
+def test_lock_files_are_required_only_if_every_root_has_one(
+    workspace: Workspace, lockwarden: Lockwarden, repository: Path, *, has_unlocked_root: bool
+) -> None:
+    other = repository / "other"
+    other.mkdir()
+    (other / "main.tf").write_text('provider "aws" {}\n' if has_unlocked_root else 'resource "aws_vpc" "a" {}\n')
+    lockwarden.run("init", "--write", folder=workspace.folder, expected=0)
+    (required,) = parse_policy_text((repository / POLICY_FILE_NAME).read_text()).requirements
+    assert required.lock_file is not has_unlocked_root
+
+
 def test_policy_is_written_next_to_lock_file_outside_repository(
     workspace: Workspace, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:

@@ -5,12 +5,13 @@ import subprocess
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
+from end_to_end.support.repositories.fix_project import Project, list_codes, render_rule, require_widget
 from fakes.git_commands import git
 
 pytestmark = pytest.mark.for_coverage
 
 CHANGE = ("-r", "--affected-only", "--base", "HEAD")
+DENY = render_rule("deny", 'versions = "9.9.9"', 'reason = "Bad release"')
 GENERATED = "live/.terragrunt-stack/app"
 STACK = 'unit "app" {\n  source = "../units/app"\n  path = "app"\n}\n'
 
@@ -59,6 +60,50 @@ def test_upgrade_argument_is_reported_once(project: Project) -> None:
     output = project.check(*CHANGE).out
     assert list_codes(output) == ["lock-file-bypassed"]
     assert "live/root.hcl:4" in output
+
+
+UPGRADE = 'terraform {\nextra_arguments "a" {\ncommands = ["init"]\narguments = ["-upgrade"]\n}\n}\n'
+INCLUDE = 'include {\n  path = "../root.hcl"\n}\n'
+
+
+def write_unit(project: Project, name: str, settings: str = INCLUDE) -> None:
+    files = {"terragrunt.hcl": settings, "main.tf": require_widget(), LOCK_FILE: project.render("old")}
+    project.write({f"live/{name}/{file}": text for file, text in files.items()})
+
+
+@pytest.mark.parametrize("rule", [DENY, render_rule("require", "lock_file = true")], ids=["deny", "lock_file"])
+def test_only_the_change_that_adds_upgrade_fails(project: Project, rule: str) -> None:
+    project.publish("old")
+    project.write({".lockwarden.hcl": rule, "live/root.hcl": ""})
+    write_unit(project, "a")
+    project.commit()
+    project.write({"live/root.hcl": UPGRADE})
+    assert list_codes(project.check(*CHANGE, expected=1).out) == ["lock-file-bypassed"]
+
+    project.commit()
+    project.write({"live/root.hcl": UPGRADE + "inputs = {}\n"})
+    write_unit(project, "b")
+    assert list_codes(project.check(*CHANGE).out) == ["lock-file-bypassed"]
+
+
+@pytest.mark.parametrize("is_shared", [True, False])
+def test_new_unit_must_not_bring_upgrade(project: Project, *, is_shared: bool) -> None:
+    project.publish("old")
+    project.write({".lockwarden.hcl": DENY, "live/root.hcl": '# Never pass "-upgrade".\n'})
+    project.commit()
+    if is_shared:
+        project.write({"live/root.hcl": UPGRADE})
+    write_unit(project, "a", INCLUDE if is_shared else UPGRADE)
+    assert list_codes(project.check(*CHANGE, expected=1).out) == ["lock-file-bypassed"]
+
+
+def test_moved_unit_keeps_its_upgrade(project: Project) -> None:
+    project.publish("old")
+    project.write({".lockwarden.hcl": DENY})
+    write_unit(project, "a", UPGRADE)
+    project.commit()
+    git(project.directory, "mv", "live/a", "live/b")
+    assert "lock-file-bypassed" in list_codes(project.check(*CHANGE).out)
 
 
 @pytest.mark.parametrize(("copy", "setting"), [(GENERATED, ""), ("live/app", "no_dot_terragrunt_stack = true\n")])

@@ -12,9 +12,9 @@ from lockwarden.core.commands.repair_plans.model import (
     SignerUncheckedError,
 )
 from lockwarden.core.commands.repair_plans.releases import Releases
+from lockwarden.core.review.changes.deceptive_names import check_new_name
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.precedents import identify_release
-from lockwarden.core.review.changes.rules import report_lookalike_names
 from lockwarden.core.review.changes.signer_rules import report_lapsed_pin
 from lockwarden.core.review.evaluation.classification import find_pinned_namesakes
 from lockwarden.core.review.gate.decision import decide_write
@@ -93,10 +93,12 @@ def _check_new_address(address: ProviderAddress, target: FixTarget) -> tuple[Pro
     changes = [report_lapsed_pin(namesake, address) for namesake in dict.fromkeys(namesakes)]
 
     # An uncommitted entry may itself be the typo. Its corrected spelling must not get the warning.
-    committed_addresses = []
+    locked: list[ProviderAddress] = []
     if target.committed is not None:
-        committed_addresses = [entry.address for entry in target.committed.providers]
-    changes += report_lookalike_names(address, committed_addresses)
+        locked += (entry.address for entry in target.committed.providers)
+    if (base_locks := target.context.change.base_locks) is not None:
+        locked += base_locks.providers
+    changes += check_new_name(address, locked, target.context.policy, has_lapsed_pin=bool(changes))
     return tuple(change.problem for change in changes)
 
 

@@ -205,7 +205,7 @@ BLOCK = {"find_ignore": {ADDRESS: Suppression(reason="Applied", rule=".lockwarde
     ],
 )
 def test_removal_only_warns_if_its_declaration_went_and_the_calls_are_unchanged(required, history, arguments, code):
-    declared = find_formerly_declared([ADDRESS], required, history)
+    declared = find_formerly_declared([entry()], required, history)
     problems = check_removed_entries(
         [entry(zh("a"))], EMPTY, required, base="main", had_configuration=True, formerly_declared=declared, **arguments
     )
@@ -219,12 +219,36 @@ def test_removal_only_warns_if_its_declaration_went_and_the_calls_are_unchanged(
 def test_removal_waits_for_a_module_only_if_its_host_is_busy(is_host_busy: bool) -> None:
     failure = replace(FAILED_CALL.failure, is_outage=True, is_host_busy=is_host_busy)
     required = replace(PARTLY_READ, unread_calls=(FAILED_CALL, replace(CALL, failure=failure)))
-    assert find_formerly_declared([ADDRESS], required, [DECLARED]) == (set() if is_host_busy else {ADDRESS})
+    assert find_formerly_declared([entry()], required, [DECLARED]) == (set() if is_host_busy else {ADDRESS})
+
+
+@table(
+    ("declared", "recorded", "is_explained"),
+    [
+        ("~> 1.2", "~> 1.2", True),
+        (">= 1.2", ">= 1.2.0", True),
+        (">= 1.2", ">= 1.1.0, >= 1.2.0", False),
+        ("", ">= 1.1.0", False),
+        ("", "", True),
+        ("~> 1.2", "1.2.3", True),
+        ("~> 1.2", "~> 1.1, < 2.0.0", True),
+        (None, ">= 1.1.0", True),
+    ],
+)
+def test_further_recorded_term_shows_that_a_module_needs_the_entry(declared, recorded, is_explained) -> None:
+    constraints = None if declared is None else frozenset(filter(None, [declared]))
+    requirement = ProviderRequirement(addresses=frozenset({ADDRESS}), constraints=constraints)
+    history = [replace(DECLARED, requirements=frozenset({requirement})), DECLARED]
+    assert bool(find_formerly_declared([entry(constraints=recorded)], PARTLY_READ, history)) is is_explained
+
+
+def test_unreadable_constraints_show_nothing() -> None:
+    assert find_formerly_declared([replace(entry(), constraints="soon")], PARTLY_READ, [DECLARED]) == {ADDRESS}
 
 
 def test_history_is_read_only_up_to_the_last_declaration() -> None:
     history = iter([UNDECLARED, DECLARED, OTHER_CALL])
-    assert find_formerly_declared([ADDRESS], PARTLY_READ, history) == {ADDRESS}
+    assert find_formerly_declared([entry()], PARTLY_READ, history) == {ADDRESS}
     assert list(history) == [OTHER_CALL]
 
 

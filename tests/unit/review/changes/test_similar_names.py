@@ -18,7 +18,12 @@ from lockwarden.core.values.severity import Severity
 
 
 def find_lookalikes(address: str, *known: str) -> tuple[LookalikeName, ...]:
-    return find_lookalike_names(ProviderAddress.parse(address), [ProviderAddress.parse(name) for name in known])
+    others = [ProviderAddress.parse(name) for name in known]
+    return find_lookalike_names(
+        ProviderAddress.parse(address),
+        hosts=[other.hostname.display for other in others],
+        namespaces=[other.namespace for other in others],
+    )
 
 
 class TestLookAlikes:
