@@ -22,14 +22,21 @@ def withhold_declared_names(
     specs: tuple[SourceSpec, ...], lock_file: LockFile, context: ReviewContext
 ) -> tuple[SourceSpec, ...]:
     """Return the sources for a lock file, whose registries no longer serve those providers. May block."""
+    declared_since = _list_newer_declarations(context)
     declared = [pattern for policy in _list_other_policies(context) for pattern in find_common_declarations([policy])]
+    declared += declared_since
     if not declared:
         return specs
     entries = [entry for entry in _iter_audited_entries(lock_file, context) if _would_be_sent(entry, declared, specs)]
 
-    # A change that only adds the declaration must be able to pass. The base has already checked those entries.
-    is_being_declared = context.change.can_compare and (context.proposed_rules or context.side_rules) is not None
-    unchecked = {entry.address for entry in entries if not is_being_declared or context.change.find_added_hashes(entry)}
+    # A change that only adds the declaration, or is behind it, must be able to pass. The base has checked its entries.
+    has_own_rules = (context.proposed_rules or context.side_rules) is not None
+
+    def is_checked_at_base(entry: LockedProvider) -> bool:
+        is_being_declared = has_own_rules or any(pattern.matches(entry.address) for pattern in declared_since)
+        return context.change.can_compare and is_being_declared and not context.change.find_added_hashes(entry)
+
+    unchecked = {entry.address for entry in entries if not is_checked_at_base(entry)}
     accepted = dict.fromkeys(entry.address for entry in entries if entry.address not in unchecked)
 
     def update(spec: SourceSpec) -> SourceSpec:
@@ -48,6 +55,13 @@ def _list_other_policies(context: ReviewContext) -> list[Policy]:
     if context.committed is not None:
         others.append(context.committed.policy)
     return [policy for policy in others if policy is not context.policy]
+
+
+def _list_newer_declarations(context: ReviewContext) -> tuple[ProviderPattern, ...]:
+    """Return what the base's tip declares, if an older policy from the merge base applies as well."""
+    layers = context.policy.layers
+    at_tip = [layer for layer in layers if not layer.superseded_on]
+    return find_common_declarations(at_tip) if len(at_tip) < len(layers) else ()
 
 
 def _iter_audited_entries(lock_file: LockFile, context: ReviewContext) -> Iterator[LockedProvider]:

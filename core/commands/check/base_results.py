@@ -1,7 +1,7 @@
 """Describe the results of a check for `weigh_rules`, and build the result that it has chosen."""
 
 import os
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from itertools import filterfalse
 from typing import Final
 
@@ -9,9 +9,9 @@ from msgspec.structs import replace
 
 from lockwarden.core.reports.model.result import ChosenBase, FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rule_comparison import Effect
-from lockwarden.core.review.review import Review
 from lockwarden.core.review.runs.weighing import Answer, ChangeFacts, CheckoutFacts
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.module_lock_path import MODULE_LOCK
@@ -30,9 +30,9 @@ def describe_change(result: RunResult, base: AutomaticBase, *, changed_only: boo
     )
 
 
-def describe_checkout(result: RunResult) -> CheckoutFacts:
-    passes = _excuse_withheld_names(result).exit_code is ExitCode.OK
-    return CheckoutFacts(exit_code=result.exit_code, passes_except_withheld_names=passes)
+def describe_checkout(result: RunResult, change: RunResult) -> CheckoutFacts:
+    failing = {file.path for file in _list_failing(change)}
+    return CheckoutFacts(passes=_excuse_withheld_names(result, failing).exit_code is ExitCode.OK)
 
 
 def build_result(answer: Answer, change: RunResult, checkout: RunResult | None, base: AutomaticBase) -> RunResult:
@@ -56,10 +56,10 @@ def _fails_only_what_is_unchanged(result: RunResult) -> bool:
     """Return whether the base's rules differ from the checkout's, and fail only files that the change leaves alone."""
     failing = _list_failing(result)
     is_any_changed = any(file.review is not None and file.review.changed for file in failing)
-    has_other_rules = result.rules is not None or any(map(_has_other_rules, result.reviews))
+    rules_differ = _do_rules_differ(result)
     # The check without a base would not find a fault of the modules again.
     has_bad_module = result.modules is not None and result.modules.exit_code is not ExitCode.OK
-    return bool(failing) and has_other_rules and not is_any_changed and not has_bad_module
+    return bool(failing) and rules_differ and not is_any_changed and not has_bad_module
 
 
 def _excuse(files: Sequence[FileResult], passing: Sequence[FileResult]) -> tuple[FileResult, ...]:
@@ -81,9 +81,10 @@ def _breaks_own_rules(result: RunResult) -> bool:
     return any(outcome.path in edited and outcome.effect in rejections for outcome in outcomes)
 
 
-def _excuse_withheld_names(state: RunResult) -> RunResult:
-    """A change that removes an in-house declaration must be able to pass. The base's rules have verified its entries.
+def _excuse_withheld_names(state: RunResult, failing: Container[str]) -> RunResult:
+    """A change that removes an in-house declaration, or is behind one, must be able to pass.
 
+    The base's rules have verified such entries, except in the `failing` files.
     The comparison of the rules warns about the roots that it could not check under the new ones.
     """
 
@@ -92,7 +93,7 @@ def _excuse_withheld_names(state: RunResult) -> RunResult:
         return is_withheld and provider.exit_code is ExitCode.INCOMPLETE
 
     def excuse(file: FileResult) -> FileResult:
-        if file.review is None:
+        if file.review is None or file.path in failing:
             return file
         providers = tuple(filterfalse(is_excused, file.review.providers))
         return replace(file, review=replace(file.review, providers=providers))
@@ -109,10 +110,9 @@ def _may_hide_problems(result: RunResult, base: AutomaticBase) -> bool:
     if not base.applies_rules:
         return False
     edits_module_lock = result.modules is not None and any(path.endswith(MODULE_LOCK) for path in base.edited_paths)
-    if edits_module_lock or any(map(_has_other_inputs, result.reviews)):
+    if edits_module_lock or any(_has_other_inputs(review.context) for review in result.reviews):
         return True
-    has_other_rules = result.rules is not None or any(map(_has_other_rules, result.reviews))
-    return has_other_rules and not _passes_new_rules(result)
+    return _do_rules_differ(result) and not _passes_new_rules(result)
 
 
 def _passes_new_rules(result: RunResult) -> bool:
@@ -121,20 +121,24 @@ def _passes_new_rules(result: RunResult) -> bool:
     if not outcomes or any(outcome.after is not ExitCode.OK for outcome in outcomes):
         return False
     passed = {outcome.path for outcome in outcomes}
-    return all(review.lock_file.path in passed for review in result.reviews if _has_other_rules(review))
+    return all(review.lock_file.path in passed for review in result.reviews if has_other_rules(review.context))
 
 
-def _has_other_rules(review: Review) -> bool:
+def _do_rules_differ(result: RunResult) -> bool:
+    return result.rules is not None or any(has_other_rules(review.context) for review in result.reviews)
+
+
+def has_other_rules(context: ReviewContext) -> bool:
     """Return whether the policy, the approvals or the client may give another result without the base."""
-    context, rules = review.context, review.context.rules
+    rules = context.rules
     has_other_policy = context.proposed_rules is not None or context.hints.base_has_newer_policy
     has_other_approvals = rules.editable_approvals.records != rules.approvals.records
-    return has_other_policy or has_other_approvals or _has_other_inputs(review)
+    return has_other_policy or has_other_approvals or _has_other_inputs(context)
 
 
-def _has_other_inputs(review: Review) -> bool:
+def _has_other_inputs(context: ReviewContext) -> bool:
     """The comparison of the rules does not look for these differences."""
-    context, files = review.context, review.context.rules.approval_files
+    files = context.rules.approval_files
     has_other_client = any(problem.code is ProblemCode.LOCK_FILE_CLIENT_CHANGED for problem in context.problems)
     # A bad or revoked signature at the base is no error of the change, so that a repair can be merged.
     has_bad_signature = any(file.signature and not file.signature.is_accepted for file in files)

@@ -72,7 +72,12 @@ def _run_steps(plan: CheckPlan, run: CheckRun, *, skipped_copies: frozenset[tupl
     # 3. Query the sources once per provider release, and give each hash a verdict.
     if options.changed_only:
         state = mark_other_registries(state, finder)
-    audit = WatchedAudit(state, finder, options, runtime, run.observer)
+    if target := _find_unused_target(plan):
+        from lockwarden.core.commands.check.target_sources import use_target_sources
+
+        state = use_target_sources(state, finder.with_base(target))
+    holds_errors = bool(target) or plan.is_trial or _may_be_excused(plan, state, rules)
+    audit = WatchedAudit(state, finder, options, runtime, run.observer, holds_errors=holds_errors)
     result = run_step(audit.run, runtime)
     reject_misspelled_platforms(options.platforms, collect_audits(*result.reviews).values())
 
@@ -93,6 +98,23 @@ def _run_steps(plan: CheckPlan, run: CheckRun, *, skipped_copies: frozenset[tupl
     result = complete_result(result, state, finder, options, run)
     log_run_problems(result)
     return result
+
+
+def _find_unused_target(plan: CheckPlan) -> str:
+    """Return the base whose rules another evaluation has applied, if this one applies the checkout's instead."""
+    base = plan.options.automatic_base
+    is_second_opinion = not plan.options.base and plan.missing_base is None
+    return base.revision if base is not None and base.applies_rules and is_second_opinion else ""
+
+
+def _may_be_excused(plan: CheckPlan, state: LoadedState, rules: RuleComparison | None) -> bool:
+    """Return whether the weighing may yet pass a root that fails in this evaluation."""
+    base = plan.chosen_base
+    if base is None or not base.applies_rules or plan.options.changed_only:
+        return False
+    from lockwarden.core.commands.check.base_results import has_other_rules
+
+    return rules is not None or any(has_other_rules(file.context) for file in state.files)
 
 
 def _create_finder(plan: CheckPlan, run: CheckRun, skipped_copies: frozenset[tuple[Path, str]]) -> ContextFinder:

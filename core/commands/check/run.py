@@ -82,12 +82,11 @@ def weigh_change(change: RunResult, plan: CheckPlan, run: CheckRun) -> RunResult
         return change if plan.missing_base is None else base_results.report_missing_base(change, plan.missing_base)
     change_facts = base_results.describe_change(change, base, changed_only=plan.options.changed_only)
 
-    # 1. Evaluate the checkout under its own rules, if that can change the answer. Otherwise a pull request that
-    # already fails would get its own new mirror contacted.
+    # 1. Evaluate the checkout under its own rules, if that can change the answer. It gets the base's sources.
     checkout, checkout_facts = None, None
     if needs_checkout(change_facts) and plan.has_checkout:
         checkout = evaluate(plan.for_checkout(), run)
-        checkout_facts = base_results.describe_checkout(checkout)
+        checkout_facts = base_results.describe_checkout(checkout, change)
 
     # 2. Before a failing root is excused, evaluate only what the change affects.
     affected = None

@@ -49,7 +49,11 @@ class WatchedAudit:
         options: AuditOptions,
         runtime: Runtime,
         observer: CheckObserver | None,
+        *,
+        holds_errors: bool = False,
     ) -> None:
+        """`holds_errors` leaves them to the report, because the result of another evaluation may count instead."""
+        self._holds_errors = holds_errors
         self._files = state.files
         self._model = finder.model
         self._options = options
@@ -113,4 +117,5 @@ class WatchedAudit:
         await asyncio.sleep(release_queue.SLOW_RUN_SECONDS)
         self._may_parse.set()  # Directory sources send no request.
         self._is_slow.set()
-        await self._partial.report_errors(observer.show_errors)
+        if not self._holds_errors:
+            await self._partial.report_errors(observer.show_errors)

@@ -3,7 +3,7 @@
 A check has up to three results. The `needs_` functions say whether the next one can change the answer.
 
 - `change`: compared with the base, and under the base's rules if those apply.
-- `checkout`: the files as they are, under their own rules.
+- `checkout`: the files as they are, under their own rules, but with no source that only those rules name.
 - `affected`: like `change`, but only for the roots that the change affects.
 """
 
@@ -25,9 +25,8 @@ class ChangeFacts(Struct, frozen=True, kw_only=True):
 
 
 class CheckoutFacts(Struct, frozen=True, kw_only=True):
-    exit_code: ExitCode
-    passes_except_withheld_names: bool
-    """Whether it passes, apart from the providers that only the base declares as in-house."""
+    passes: bool
+    """A provider that only the base declares as in-house is left out, if the base's rules pass its lock file."""
 
 
 class Answer(Enum):
@@ -45,7 +44,7 @@ def needs_checkout(change: ChangeFacts) -> bool:
 
 
 def needs_affected(change: ChangeFacts, checkout: CheckoutFacts | None) -> bool:
-    return change.fails_only_what_is_unchanged and checkout is not None and checkout.exit_code is ExitCode.OK
+    return change.fails_only_what_is_unchanged and checkout is not None and checkout.passes
 
 
 def weigh_rules(change: ChangeFacts, checkout: CheckoutFacts | None, affected: ExitCode | None) -> Answer:
@@ -56,9 +55,9 @@ def weigh_rules(change: ChangeFacts, checkout: CheckoutFacts | None, affected: E
 
     # 2. A change must be able to repair a policy that fails the base. A branch may also be behind a ban.
     if change.fails_only_what_is_unchanged:
-        if checkout.exit_code is ExitCode.OK and affected is ExitCode.OK:
+        if checkout.passes and affected is ExitCode.OK:
             return Answer.EXCUSED
         return Answer.CHANGE
 
     # 3. What passes under the base's rules must also pass under its own, which apply after the merge.
-    return Answer.BOTH_PASS if checkout.passes_except_withheld_names else Answer.CHECKOUT
+    return Answer.BOTH_PASS if checkout.passes else Answer.CHECKOUT

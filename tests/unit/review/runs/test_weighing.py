@@ -17,9 +17,7 @@ PLAIN_PASS = ChangeFacts(exit_code=OK, fails_only_what_is_unchanged=False, may_h
 PASS_WITH_OTHER_RULES = ChangeFacts(exit_code=OK, fails_only_what_is_unchanged=False, may_hide_problems=True)
 OWN_FAULT = ChangeFacts(exit_code=FINDINGS, fails_only_what_is_unchanged=False, may_hide_problems=True)
 OLD_FAULT = ChangeFacts(exit_code=FINDINGS, fails_only_what_is_unchanged=True, may_hide_problems=True)
-PASSES = CheckoutFacts(exit_code=OK, passes_except_withheld_names=True)
-FAILS = CheckoutFacts(exit_code=FINDINGS, passes_except_withheld_names=False)
-WITHHOLDS = CheckoutFacts(exit_code=ExitCode.INCOMPLETE, passes_except_withheld_names=True)
+PASSES, FAILS = CheckoutFacts(passes=True), CheckoutFacts(passes=False)
 
 
 @pytest.mark.parametrize(
@@ -44,9 +42,7 @@ def test_affected_roots_are_evaluated_only_before_an_excuse(change, checkout, ex
         (OLD_FAULT, PASSES, OK, Answer.EXCUSED),
         (OLD_FAULT, PASSES, FINDINGS, Answer.CHANGE),
         (OLD_FAULT, FAILS, OK, Answer.CHANGE),
-        (OLD_FAULT, WITHHOLDS, OK, Answer.CHANGE),
         (PASS_WITH_OTHER_RULES, PASSES, None, Answer.BOTH_PASS),
-        (PASS_WITH_OTHER_RULES, WITHHOLDS, None, Answer.BOTH_PASS),
         (PASS_WITH_OTHER_RULES, FAILS, None, Answer.CHECKOUT),
     ],
 )

@@ -1,0 +1,120 @@
+"""The evaluation under the checkout's rules contacts nothing that the one under the target's rules withholds."""
+
+import asyncio
+
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.support.mirrors.own_builds import OWN
+from end_to_end.support.repositories.fix_project import MIRROR_URL, drop_zh, list_codes
+from end_to_end.support.repositories.rule_changes import MAIN, POLICY, Team, render_ban
+from end_to_end.support.repositories.trust_setups import IN_HOUSE, MIRROR, TRUSTED_MIRROR
+
+from lockwarden.cli.shared.early_findings import EarlyFindings
+from lockwarden.core.audit.batch import audit_files
+
+JOB = {"CI": "true", "GITHUB_BASE_REF": "main"}
+UNUSED_BAN = render_ban("0.9.0")
+
+
+def start_branch(project, policy, release="old"):
+    project.publish("old", "new", mirrored=[OWN])
+    team = Team.create(project, dev=release)
+    if release == OWN:
+        project.write({f"dev/{LOCK_FILE}": drop_zh(project.read_lock("dev"))})
+    team.merge({POLICY: policy})
+    team.git("checkout", "-b", "change")
+    return team
+
+
+def commit(team, files):
+    team.project.write(files)
+    team.project.commit()
+
+
+def run_job(team, *options, expected):
+    """Return the result, and whether the mirror and the registry were sent the provider's name."""
+    project = team.project
+    journal = project.server.journal
+    start = len(journal.requests)
+    result = project.lockwarden.run("check", "--no-cache", *options, folder=project.directory, expected=expected, **JOB)
+    hosts = {request.host for request in journal.requests[start:] if "widget" in request.path}
+    return result, {"mirror" if host in MIRROR_URL else "registry" for host in hosts}
+
+
+class TestNewMirror:
+    def test_is_not_contacted(self, project):
+        team = start_branch(project, UNUSED_BAN)
+        commit(team, {POLICY: UNUSED_BAN + MIRROR})
+        assert run_job(team, expected=0)[1] == {"registry"}
+
+    def test_hides_no_denied_release(self, project):
+        team = start_branch(project, UNUSED_BAN)
+        team.lock("dev", "new")
+        commit(team, {POLICY: MIRROR + render_ban("1.1.0")})
+        result, hosts = run_job(team, expected=1)
+        assert ("version-denied" in list_codes(result.out), hosts) == (True, {"registry"})
+
+    def test_trusted_mirror_can_move(self, project):
+        policy = IN_HOUSE + TRUSTED_MIRROR
+        team = start_branch(project, policy, OWN)
+        commit(team, {POLICY: policy.replace(MIRROR_URL, f"{MIRROR_URL}moved/")})
+        assert run_job(team, expected=0)[1] == {"mirror"}
+        assert not [request for request in project.server.journal.requests if "moved" in request.path]
+
+    def test_withdrawn_trust_still_fails(self, project):
+        team = start_branch(project, IN_HOUSE + TRUSTED_MIRROR, OWN)
+        commit(team, {POLICY: IN_HOUSE + MIRROR.replace(MIRROR_URL, f"{MIRROR_URL}other/")})
+        run_job(team, expected=1)
+
+
+class TestNameThatTheTargetHasDeclaredSince:
+    def fall_behind(self, project, files, *, old=MIRROR + TRUSTED_MIRROR, new=IN_HOUSE + TRUSTED_MIRROR):
+        team = start_branch(project, old, OWN)
+        commit(team, files)
+        team.git("checkout", "--detach", MAIN)
+        team.merge({POLICY: new})
+        team.git("checkout", "change")
+        return team
+
+    def test_is_not_sent_to_the_registry(self, project):
+        team = self.fall_behind(project, {"dev/outputs.tf": "# An edit\n"})
+        assert run_job(team, expected=0)[1] == {"mirror"}
+        assert run_job(team, f"--base={MAIN}", expected=0)[1] == {"mirror"}
+
+    @pytest.mark.parametrize("options", [(), (f"--base={MAIN}",)])
+    def test_is_not_sent_by_the_comparison_of_the_rules(self, project, options):
+        team = self.fall_behind(project, {POLICY: MIRROR + TRUSTED_MIRROR + UNUSED_BAN})
+        assert run_job(team, *options, expected=0)[1] == {"mirror"}
+
+    def test_does_not_pass_a_new_hash_unchecked(self, project):
+        team = self.fall_behind(project, {"NOTES.md": "An edit"})
+        team.lock("prod", "new")
+        project.commit()
+        result, hosts = run_job(team, expected=None)
+        assert (result.code in {1, 3}, "registry" in hosts) == (True, False)
+
+    def test_excuses_no_root_that_the_target_denies(self, project):
+        new = IN_HOUSE + TRUSTED_MIRROR + render_ban("1.0.0")
+        team = self.fall_behind(project, {"NOTES.md": "An edit"}, new=new)
+        assert "version-denied" in list_codes(run_job(team, expected=1)[0].out)
+
+
+@pytest.mark.parametrize(("files", "expected"), [({POLICY: UNUSED_BAN}, 0), ({"NOTES.md": "An edit"}, 1)])
+def test_slow_job_prints_an_error_early_only_if_it_counts(project, monkeypatch, files, expected):
+    team = start_branch(project, render_ban("1.0.0"))
+    commit(team, files)
+    shown = []
+    monkeypatch.setattr("lockwarden.core.audit.scheduling.release_queue.SLOW_RUN_SECONDS", 0)
+    monkeypatch.setattr(EarlyFindings, "show_errors", lambda _, errors: shown.extend(errors))
+    monkeypatch.setattr("lockwarden.core.commands.check.watched_audit.audit_files", finish_slowly(audit_files))
+    run_job(team, expected=expected)
+    assert bool(shown) is bool(expected)
+
+
+def finish_slowly(audit):
+    async def run(*arguments, **options):
+        result = await audit(*arguments, **options)
+        await asyncio.sleep(0.5)  # The early errors are polled five times a second.
+        return result
+
+    return run
