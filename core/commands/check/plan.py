@@ -14,7 +14,8 @@ from msgspec.structs import replace
 from lockwarden.core.audit.settings.change_plan import CheckScope
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.commands.loading.state import Selection
-from lockwarden.core.values.errors import GitError, InputError, UnknownRevisionError
+from lockwarden.core.values.errors import GitError, InputError, ModuleLockError, UnknownRevisionError
+from lockwarden.core.values.module_lock_path import MODULE_LOCK
 from lockwarden.core.workspace.git.model import AutomaticBase, BaseKind
 
 
@@ -77,11 +78,15 @@ class CheckPlan(Struct, frozen=True, kw_only=True):
         if not base.applies_rules and not isinstance(error, GitError):
             return None
 
-        # 2. With HEAD as the base, no commit was under review.
+        # 2. The checkout's own module lock is no fault of the base, and the next plan would not read it again.
+        if isinstance(error, ModuleLockError) and error.path == MODULE_LOCK:
+            return None
+
+        # 3. With HEAD as the base, no commit was under review.
         if base.kind is BaseKind.HEAD:
             return self.for_checkout()
 
-        # 3. The result must say that the commits were not reviewed, as when a partial clone lacks the base's files.
+        # 4. The result must say that the commits were not reviewed, as when a partial clone lacks the base's files.
         is_outside = isinstance(error, UnknownRevisionError) or (
             isinstance(error, GitError) and error.code == "not-a-repository"
         )

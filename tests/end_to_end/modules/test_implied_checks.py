@@ -88,6 +88,25 @@ def test_change_can_neither_delete_nor_rewrite_the_module_lock(moved):
     assert moved.run("check").code == 1
 
 
+def test_invalid_module_lock_is_a_missing_base_only_if_it_is_the_targets(team):
+    def check_in_job():
+        team.commit()
+        return team.lockwarden.run("check", folder=team.top, CI="true", GITHUB_BASE_REF="main")
+
+    team.start(registry_call("vpc"))
+    team.git("update-ref", "refs/remotes/origin/main", "HEAD")
+    valid = team.read_lock()
+    team.write({LOCK: f"{valid}<<<<<<< HEAD\n=======\n>>>>>>> main\n"})
+    broken = check_in_job()
+    assert (broken.code, list_codes(broken.out)) == (2, [])
+    assert LOCK in broken.err
+
+    team.git("update-ref", "refs/remotes/origin/main", "HEAD")
+    team.write({LOCK: valid})
+    repaired = check_in_job()
+    assert (repaired.code, list_codes(repaired.out)) == (3, ["base-missing"])
+
+
 def test_module_bump_that_needs_a_provider_fails(team):
     team.start(registry_call("vpc"), is_locked=False)
     team.publish("vpc", "2.0.0", require_widget())
