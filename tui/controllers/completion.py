@@ -2,6 +2,8 @@
 
 from collections.abc import Callable
 
+from msgspec.structs import replace
+
 from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.state.advice import adopt_advice, adopt_possible_roots
 from lockwarden.tui.state.files import Files, iter_reviews
@@ -31,6 +33,7 @@ async def complete_review(
 
     if result.rules is None or loaded.weigh_change is None:
         return adopt
-    change = build_run_result(adopt(audited), setup)
+    # As in `check`, a branch's conflict has no part in the weighing.
+    change = build_run_result(adopt(audited), replace(setup, branch=None))
     weighed = await loaded.weigh_change(change, session.sources, session.platforms)
     return lambda files: with_weighed_result(adopt(files), weighed)

@@ -236,6 +236,11 @@ class LoadController:
         async with self._poll_lock:
             await self.poll()
 
+    def have_inputs_changed(self) -> bool:
+        """For an app that has quit, whose files may have changed since. Blocks."""
+        is_stale = self._app.files.freshness is not Freshness.CURRENT
+        return is_stale or (self._has_changed is not None and self._has_changed())
+
     async def poll_before_quitting(self) -> None:
         """Look for edits once more, so that the exit code is not that of the old files."""
         async with self._poll_lock:

@@ -111,6 +111,12 @@ def build_empty_placeholder(lock_file: LockFile) -> Placeholder:
     )
 
 
+def build_unchanged_placeholder(title: str) -> Placeholder:
+    """For a branch's review, which leaves out what the branch does not change."""
+    rows = (("No hash was verified.", "to verify every root, restart with a path, such as `.`"),)
+    return Placeholder(kind=PlaceholderKind.EMPTY, title=title, rows=rows, keys=(_QUIT,))
+
+
 def build_crash_placeholder(error: BaseException) -> Placeholder:
     """Describe a bug in Lockwarden, as opposed to invalid input."""
     message = f"{type(error).__name__}: {error}"

@@ -59,6 +59,8 @@ class Session(Struct, frozen=True, kw_only=True):
     """Problems that affect only a commit, such as another version in Git's index."""
     module_problems: tuple[Problem, ...] = ()
     """The root's module calls that the module lock lacks."""
+    merge_problem: Problem | None = None
+    """Set if this is no file, but the row of a branch that Git cannot merge."""
     is_only_shown: bool = False
     """Whether `review` describes an uncommitted deletion, which `check` does not look at without a base."""
     is_unaffected: bool = False
@@ -66,7 +68,11 @@ class Session(Struct, frozen=True, kw_only=True):
 
     @property
     def is_root(self) -> bool:
-        return self.edit is None or self.edit.kind is FileKind.LOCK_FILE
+        return self.merge_problem is None and (self.edit is None or self.edit.kind is FileKind.LOCK_FILE)
+
+    @property
+    def merge_result(self) -> FileResult | None:
+        return None if self.merge_problem is None else FileResult.for_merge(self.merge_problem)
 
     @property
     def changed(self) -> bool:
@@ -109,7 +115,7 @@ class Session(Struct, frozen=True, kw_only=True):
     def get_exit_code(self, path: Path) -> ExitCode:
         if any(problem.severity is Severity.ERROR for problem in (*self.rule_problems, *self.module_problems)):
             return ExitCode.FINDINGS
-        results = (self.get_lock_result(path), self.unlocked_root)
+        results = (self.get_lock_result(path), self.unlocked_root, self.merge_result)
         return combine_exit_codes(result.exit_code for result in results if result is not None)
 
 
@@ -130,6 +136,7 @@ def restart_audit(session: Session) -> Session:
     is_unaudited = all(provider.is_pending and not provider.has_failed for provider in review.providers)
     if not is_unaudited or platforms != review.platforms:
         fresh = Review.start(review.lock_file, settings=review.settings, platforms=platforms, context=review.context)
+        fresh = fresh.skip({entry.address for entry in review.skipped})
         review = fresh.with_decisions(review.decisions)
     return replace(session, review=review, failure=None)
 

@@ -50,7 +50,7 @@ def with_audit(
         if event.paths is not None and review.lock_file.path not in event.paths:
             continue
         entry = review.lock_file.entry(audit.address)
-        if entry is None or entry.version != audit.version:
+        if entry is None or entry.version != audit.version or entry in review.skipped:
             continue
         # An audit after a write covers only the hashes of the pending entries. It must not replace a fuller one.
         current = review.get_provider(audit.address)

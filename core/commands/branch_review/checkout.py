@@ -73,8 +73,6 @@ class BranchCheckout(Struct, frozen=True, kw_only=True):
     """The base as a pull request's job would have it. None if the user has named the base."""
     has_unreviewed_target: bool
     """Whether the guessed target is a branch such as `staging`, which may already have the branch's first commits."""
-    merge_problem: Problem | None
-    """Why the branch's own commit is checked in place of the merge."""
     own_top: Path
     """The top of the user's working tree."""
     container: Path
@@ -86,10 +84,8 @@ class BranchCheckout(Struct, frozen=True, kw_only=True):
         return self.guessed_target is None
 
     @property
-    def merge_result(self) -> FileResult | None:
-        if self.merge_problem is None:
-            return None
-        return FileResult(path=".", problems=(self.merge_problem,), checked="only the branch's own commit")
+    def merge_problem(self) -> Problem | None:
+        return self.branch.merge_problem
 
     def to_private(self, path: Path) -> Path:
         """Return the counterpart of an absolute path."""
@@ -107,8 +103,7 @@ class BranchCheckout(Struct, frozen=True, kw_only=True):
     def complete(self, result: RunResult) -> RunResult:
         """Say which branch a result is about. Raises like `require_complete`."""
         self.require_complete()
-        files = result.files if self.merge_result is None else (*result.files, self.merge_result)
-        return replace(result, files=files, branch=self.branch)
+        return result.with_branch(self.branch)
 
     def require_complete(self) -> None:
         """Call this before showing a result. Raises UnreadableBranchError if the check has missed a file."""
@@ -158,7 +153,7 @@ def check_out_branch(
     try:
         base = select_base(own, private, commit, named_base)
         branch = replace(branch, base=base.name)
-        head, branch, merge_problem = _merge(private, branch, base, commands, is_guess=named_base is None)
+        head, branch = _merge(private, branch, base, commands, is_guess=named_base is None)
         private = _move_head(private, head, own)
         changed = _list_changed_paths(private, base)
         tree = TreeWithMirrors(private.git, head, own.root, changed)
@@ -177,7 +172,6 @@ def check_out_branch(
         base=base,
         guessed_target=target if named_base is None else None,
         has_unreviewed_target=named_base is None and is_environment_branch(private.git, base),
-        merge_problem=merge_problem,
         own_top=own.root,
         container=container,
         tree=tree,
@@ -188,7 +182,6 @@ class _Merge(NamedTuple):
     head: str
     """The commit to check."""
     branch: ReviewedBranch
-    problem: Problem | None
 
 
 def _merge(
@@ -198,17 +191,18 @@ def _merge(
     try:
         merge = merge_commits(private.git, base.id, branch.commit)
     except GitError as error:
-        return _Merge(branch.commit, replace(branch, is_behind=True), report_unknown_merge(branch, error))
+        return _Merge(branch.commit, replace(branch, is_behind=True, merge_problem=report_unknown_merge(branch, error)))
     if isinstance(merge, Conflict):
         branch = replace(branch, is_behind=True, conflicts=merge.paths)
-        return _Merge(branch.commit, branch, report_conflict(branch, commands.format_merge(base), is_guess=is_guess))
+        problem = report_conflict(branch, commands.format_merge(base), is_guess=is_guess)
+        return _Merge(branch.commit, replace(branch, merge_problem=problem))
     if merge.is_empty:
         raise build_empty_error(f"merging {escape_controls(branch.name)} leaves {escape_controls(base.name)} as it is")
 
     branch = replace(branch, is_merged=True, is_behind=merge.commit != branch.commit)
     if branch.is_behind:  # A fault may exist only in the merge, and can then be repaired only there.
         branch = replace(branch, switch_command=f"{branch.switch_command} && {commands.format_merge(base)}")
-    return _Merge(merge.commit, branch, None)
+    return _Merge(merge.commit, branch)
 
 
 def _move_head(private: Repository, commit: str, own: Repository) -> Repository:

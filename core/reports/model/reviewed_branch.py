@@ -5,6 +5,8 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.values.problem import Problem
+
 _SHORT_ID_LENGTH: Final = 8
 
 
@@ -26,6 +28,8 @@ class ReviewedBranch(Struct, frozen=True, kw_only=True):
     """Whether the files are those of the merge into the base. If not, they are those of `commit`."""
     conflicts: tuple[str, ...] = ()
     """The files that keep Git from merging the branch, relative to the top of the repository."""
+    merge_problem: Problem | None = None
+    """Why the branch's own commit is checked in place of the merge."""
 
     @property
     def version(self) -> str:

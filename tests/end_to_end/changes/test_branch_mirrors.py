@@ -74,6 +74,18 @@ def test_a_branch_may_vendor_a_package_that_its_publisher_has_signed(project):
     assert "source-edited" in list_codes(review(team, expected=0).out)
 
 
+def test_the_policys_mirror_is_read(project):
+    project.publish("old", "new")
+    policy = 'sources {\n  providers = ["registry.terraform.io/acme/*"]\n  mirrors = ["./mirror"]\n}\n'
+    team = start(project, "mirror", "old", "new", files={".lockwarden.hcl": policy})
+    push_branch(team, "bot", lambda team: lock_h1(team, "new"))
+
+    (file,) = review(team, "--format", "json", expected=0).report["lock_files"]
+
+    rows = (row for row in file["providers"][0]["hashes"] if row["hash"].startswith("h1:"))
+    assert "mirror" in {observation["source"] for row in rows for observation in row["observations"]}
+
+
 def test_a_mirror_in_git_lfs_is_skipped(project):
     project.publish("old", "new")
     package = f"{VENDORED}/registry.terraform.io/acme/widget/terraform-provider-widget_1.1.0_{LINUX}.zip"
