@@ -170,6 +170,7 @@ def list_commands(runner: Runner, repository: Repository) -> list[Command]:
     return [
         Command(_CHECK, ["check", "-r"]),
         Command("Plain `check` on a branch with one upgrade", ["check"], "one"),
+        Command("`check --branch` with one upgrade", ["check", "--branch=one"]),
         Command(_CHECK_BASE, ["check", "-r", "--base=main"], "theirs"),
         Command(_PINNED, ["check", "--no-base"], "pinned"),
         Command("The same as a pull request's job", ["check"], "pinned", reference=_PINNED, is_job=True),

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
 branch_option = click.option(
     "--branch",
     metavar="REV",
-    help="Review this branch or commit without checking it out. It is compared with `--base`, or with the long-lived "
-    "branch that it left. Nothing is fetched or written.",
+    help="Review the merge of this branch or commit into `--base`, or into the long-lived branch that it left. Without "
+    "a path, only what the merge affects is checked. Nothing is checked out, fetched or written.",
 )
 
 
