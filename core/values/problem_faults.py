@@ -80,6 +80,7 @@ FAULTS: Final = (
     Fault([ProblemCode.VERSION_WITHDRAWN], [ProblemCode.INSTALL_FAILS, ProblemCode.DENIED_KEY_UNCHECKED, *_UNVERIFIED]),
     Fault([ProblemCode.NOT_AT_ORIGIN], [ProblemCode.INSTALL_FAILS, *_UNVERIFIED]),
     Fault([ProblemCode.ORIGIN_REQUIRED], [ProblemCode.MIRROR_ONLY, *_UNVERIFIED]),
+    Fault([ProblemCode.ORIGIN_BUSY, ProblemCode.UNPUBLISHED_PLATFORM], [ProblemCode.MIRROR_ONLY]),
     RELEASE_MISMATCH,
     Fault([ProblemCode.NO_EXECUTABLE], [ProblemCode.INSTALL_FAILS]),
     # The release was not built for the platform, or the CLI configuration hides its directory.

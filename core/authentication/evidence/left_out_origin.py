@@ -15,4 +15,5 @@ class LeftOutOrigin(LabelledEnum):
     NOT_MIRRORED = "not-mirrored", "the mirror does not serve a package that `init` needs"
     ADDED_PLATFORM = "added-platform", "the mirror serves a build for a platform that the publisher does not support"
     ZIPPED_AGAIN = "zipped-again", "the mirror serves the published files in another, unsigned zip"
+    ACCEPTED = "accepted", "the repository has these packages, and locks them already"
     OWN_ARCHIVE = "own-archive", "the `zh` of an approved build is locked, and the publisher has not signed that hash"

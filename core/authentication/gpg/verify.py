@@ -28,7 +28,8 @@ _OUTDATED_COPY: Final = "the registry serves an outdated copy of this key, which
 
 def find_gpg(environ: Mapping[str, str]) -> Path:
     """Find gpg in the absolute entries of PATH. Raises ToolError if it is not installed."""
-    if program := find_program("gpg", environ) or find_program("gpg2", environ):
+    # The order of PATH decides, so that a checkout's `gpg` does not win over the system's `gpg2`.
+    if program := find_program("gpg", environ, extensions=("", "2")):
         return program
     raise ToolError("gpg is not installed", hint=INSTALL_HINT)
 

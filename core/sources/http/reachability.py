@@ -5,6 +5,7 @@ A firewall that drops packets would otherwise cost a timeout, and its retries, f
 
 import asyncio
 from collections import defaultdict
+from http import HTTPStatus
 from typing import Final
 
 from lockwarden.core.sources.http.client import HttpClient
@@ -58,8 +59,9 @@ class HostProbe:
             LOG.info("%s cannot be reached: no response in %g seconds", host, PROBE_SECONDS)
             return False
         except SourceError as error:
-            # A redirect or an unusable page is a response too.
-            has_responded = error.code in _REDIRECT_CODES or isinstance(error, BadAnswerError)
+            # A redirect, an unusable page or a rate limit is a response too. A firewall may send any other error.
+            is_rate_limit = error.status == HTTPStatus.TOO_MANY_REQUESTS
+            has_responded = error.code in _REDIRECT_CODES or isinstance(error, BadAnswerError) or is_rate_limit
             if not has_responded:
                 LOG.info("%s cannot be reached: %s", host, describe_error(error))
             return has_responded

@@ -62,7 +62,7 @@ def test_programs_that_a_run_starts(two_roots: Team, marks: Path, command: str, 
     assert not list(marks.iterdir())
 
 
-@pytest.mark.parametrize(("system_gpg", "started"), [("", {"gpg"}), ("gpg", set())])
+@pytest.mark.parametrize(("system_gpg", "started"), [("", {"gpg"}), ("gpg2", set())])
 def test_plain_check_runs_the_checkouts_gpg_only_if_there_is_no_other(
     two_roots: Team, marks: Path, system_gpg: str, started: set[str]
 ) -> None:

@@ -3,23 +3,14 @@
 import json
 import re
 import subprocess
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from itertools import product
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from builders.versioned_releases import (
-    DARWIN,
-    LINUX,
-    WINDOWS,
-    list_hashes,
-    make_key,
-    make_release,
-    render_configuration,
-    render_entry,
-    render_header,
-)
+from builders.versioned_releases import DARWIN, LINUX, WINDOWS, list_hashes, render_configuration, render_entry
 from end_to_end.support.mirrors.company import (
     APPROVALS,
     HOST,
@@ -33,142 +24,20 @@ from end_to_end.support.mirrors.company import (
     zip_again,
 )
 from end_to_end.support.mirrors.mirror_settings import MIRROR, NETWORK_MIRROR, TRUSTED_MIRROR, configure
-from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, list_commands, render_rule
+from end_to_end.support.mirrors.office import ADDED, KNOWN, PRIVATE, ROOT_FILES, WITHOUT_ORIGIN
+from end_to_end.support.repositories.fix_project import MIRROR_URL, list_codes, list_commands, render_rule
 from end_to_end.support.tui.company_review import choose_latest, give_reason, open_review, select
 from end_to_end.support.tui.hint_following import confirm
 from fakes.git_commands import git
 
 from lockwarden.core.authentication.evidence.left_out_origin import LeftOutOrigin
 from lockwarden.core.trust.policy.edit import parse_generated_policy
-from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed, write_unpacked
-from lockwarden.demo.releases import build_registry_sites
-from lockwarden.demo.world import Response, World
+from lockwarden.demo.mirrors import MirroredRelease, write_packed, write_unpacked
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 
 pytestmark = pytest.mark.for_coverage
 
-KNOWN, PRIVATE = "datadog/datadog", "hashicorp/ledger"
-ADDED = "solaris_amd64"
-ROOT_FILES = ("main.tf", ".terraform.lock.hcl")
 IGNORE_SIGNER = render_rule("ignore", 'codes = ["change-new-signer"]', 'reason = "Rotated"')
-WITHOUT_ORIGIN = render_rule("sources", "with_origin = false")
-
-
-@pytest.fixture(scope="module")
-def published(key_maker):
-    key = make_key(key_maker, "publisher")
-    addresses = (f"{HOST}/{KNOWN}", f"{OPENTOFU_HOST}/{KNOWN}", f"{HOST}/{PRIVATE}", f"{OPENTOFU_HOST}/{PRIVATE}")
-    return {
-        (address, version): make_release(key_maker, key, address, version)
-        for address in addresses
-        for version in (OLD, NEW)
-    }
-
-
-@pytest.fixture(scope="module")
-def signed_by_stranger(key_maker):
-    """The same packages as the publisher's, by version."""
-    key = make_key(key_maker, "stranger")
-    return {version: make_release(key_maker, key, f"{HOST}/{KNOWN}", version) for version in (OLD, NEW)}
-
-
-@dataclass
-class Office:
-    """One root behind a mirror that has the Linux and Mac packages of one provider."""
-
-    project: Project
-    published: dict
-    address: str = ""
-    releases: dict = field(default_factory=dict)
-    mirrored: dict = field(default_factory=dict)
-    """The packages by version, and then by platform."""
-    lists_hashes: bool = True
-    failing: str | None = None
-    """The end of the paths at which every host except the mirror fails."""
-    status: int = 503
-    page: bytes = b""
-    """What those paths serve instead of failing, as a proxy's block page does."""
-
-    def use(self, name=KNOWN, host=HOST):
-        self.address = f"{host}/{name}"
-        self.releases = {version: self.published[self.address, version] for version in (OLD, NEW)}
-        self.mirrored = {
-            version: {platform: release.packages[platform] for platform in (LINUX, DARWIN)}
-            for version, release in self.releases.items()
-        }
-        configure(self.project, NETWORK_MIRROR)
-        self.project.write({"main.tf": render_configuration({name: ""})})
-        self.lock()
-
-    def lock(self, *hashes, version=OLD):
-        """Lock the mirror's packages, unless `hashes` are given."""
-        header = render_header("terraform" if self.address.startswith(HOST) else "tofu")
-        hashes = hashes or [package.h1 for package in self.mirrored[version].values()]
-        self.project.lock_file.write_text(header + render_entry(self.published[self.address, version], hashes))
-
-    def list_locked(self, scheme):
-        return set(re.findall(f'"({scheme}:.*)"', self.project.lock_file.read_text()))
-
-    def build(self, platform, version=OLD):
-        """Put an own build on the mirror. The root locks it if it is of the locked version."""
-        package = self.mirrored[version][platform] = build_package(KNOWN, version, platform, "own")
-        self.lock()
-        return package
-
-    def zip_again(self, platform):
-        self.mirrored[OLD][platform] = zip_again(self.mirrored[OLD][platform])
-
-    def approve(self, platform, at=None, version=OLD):
-        at = at or f"{datetime.now(UTC):%Y-%m-%dT00:00:00Z}"
-        fields = {"version": version, "hashes": self.mirrored[version][platform].hashes, "platform": platform}
-        fields |= {"verdict": "different", "by": "Ada <ada@example.test>", "reason": "our build", "at": at}
-        lines = "".join(f"  {key} = {json.dumps(value)}\n" for key, value in fields.items())
-        path = self.project.directory / APPROVALS
-        earlier = path.read_text() if path.exists() else ""
-        self.project.write({APPROVALS: earlier + f'approval "{self.address}" {{\n{lines}}}\n'})
-
-    def pin(self, pattern):
-        fingerprint = self.releases[OLD].offered[0].fingerprint
-        self.project.write({POLICY: f'signing_key "{fingerprint}" {{\n providers = ["{pattern}"]\n}}\n'})
-
-    def list_copies(self):
-        return [
-            MirroredRelease(
-                address=self.address,
-                version=version,
-                packages=packages,
-                listed={} if self.lists_hashes else dict.fromkeys(packages),
-            )
-            for version, packages in self.mirrored.items()
-        ]
-
-    def build_world(self, *other_copies):
-        mirror = build_mirror_site(MIRROR_URL, [*self.list_copies(), *other_copies])
-        return World.from_sites([*build_registry_sites(tuple(self.releases.values())), mirror])
-
-    def run(self, *arguments, expected=0, **variables):
-        world = self.build_world()
-
-        def respond(host, path, _headers=()):
-            if self.failing is not None and host not in MIRROR_URL and path.endswith(self.failing):
-                return Response.from_bytes(self.page) if self.page else Response.from_status(self.status)
-            return world.respond(host, path)
-
-        self.project.server.serve(respond)
-        return self.project.lockwarden.run(*arguments, folder=self.project.directory, expected=expected, **variables)
-
-    def check(self, *arguments, expected=0, **variables):
-        return self.run("check", "--format=json", *arguments, expected=expected, **variables)
-
-    def list_outside_requests(self):
-        return [request.path for request in self.project.server.journal.requests if request.host not in MIRROR_URL]
-
-
-@pytest.fixture
-def office(project, published):
-    office = Office(project, published)
-    office.use()
-    return office
 
 
 def assert_left_out(result, reason):
@@ -277,8 +146,8 @@ class TestMirrorAloneDecides:
     def test_machine_without_gpg(self, office, tmp_path):
         assert_left_out(office.check(PATH=str(tmp_path)), LeftOutOrigin.NO_GPG)
 
-    def test_provider_that_this_registry_lacks(self, office, published):
-        office.releases = {OLD: published[f"{HOST}/{PRIVATE}", OLD]}
+    def test_provider_that_this_registry_lacks(self, office, public_releases):
+        office.releases = {OLD: public_releases[f"{HOST}/{PRIVATE}", OLD]}
         assert_left_out(office.check(), LeftOutOrigin.NOT_PUBLISHED)
 
     def test_version_that_the_registry_does_not_list_fails_only_on_request(self, office):
@@ -432,9 +301,9 @@ class TestNames:
 
 class TestMirrorReview:
     @pytest.fixture
-    def company(self, office, published):
+    def company(self, office, public_releases):
         """The root also locks a provider whose name the registry must not get, and the mirror has an own build."""
-        private = published[f"{HOST}/{PRIVATE}", OLD]
+        private = public_releases[f"{HOST}/{PRIVATE}", OLD]
         office.build(LINUX)
         office.project.write({"main.tf": render_configuration({KNOWN: "", PRIVATE: ""})})
         with office.project.lock_file.open("a") as file:
@@ -511,21 +380,21 @@ class TestWrites:
         assert office.project.lock_file.read_text() == before
 
     @pytest.mark.parametrize("host", [HOST, OPENTOFU_HOST])
-    @pytest.mark.parametrize("adds_platform", [False, True])
     @pytest.mark.parametrize(
-        "command",
-        [("upgrade", "--all"), ("fix",), ("lock", "--platform=all"), ("lock", f"--platform={WINDOWS}")],
-        ids=" ".join,
+        ("command", "adds_platform"),
+        [
+            ("upgrade --all", False),  # The next build of an added platform needs an approval.
+            *product(["fix", "lock --platform=all", f"lock --platform={WINDOWS}"], [False, True]),
+        ],
     )
     def test_write_is_the_same_as_without_the_registry(self, office, host, adds_platform, command):
         office.use(host=host)
         if adds_platform:
-            office.build(ADDED, NEW)
             office.build(ADDED)
         results = []
         for office.failing in ("", None):
             office.lock()
-            results.append((office.run(*command, expected=None).code, office.project.lock_file.read_text()))
+            results.append((office.run(*command.split(), expected=None).code, office.project.lock_file.read_text()))
         assert results[1] == results[0]
 
     def test_pinned_provider_is_upgraded_with_the_mirrors_hashes(self, office):

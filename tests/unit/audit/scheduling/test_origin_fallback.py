@@ -5,18 +5,28 @@ import asyncio
 import pytest
 from builders.audits import ADDRESS, DARWIN, LINUX, MIRROR, ORIGIN, VERSION, h1, zh
 from builders.sources import ScriptedSource
+from builders.tables import table
 from fakes.simulated_loop import SimulatedLoop
 from msgspec.structs import replace
 
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
-from lockwarden.core.audit.scheduling.origin_fallback import judge_packages
+from lockwarden.core.audit.scheduling.origin_fallback import find_busy_host, judge_packages
 from lockwarden.core.audit.scheduling.scheduler import AuditPlan, run_audit
 from lockwarden.core.authentication.evidence.events import ProviderPartlyAudited
 from lockwarden.core.authentication.evidence.left_out_origin import LeftOutOrigin
-from lockwarden.core.authentication.evidence.source_answers import HashList, SourceKind
+from lockwarden.core.authentication.evidence.observations import Document
+from lockwarden.core.authentication.evidence.source_answers import (
+    Audit,
+    HashList,
+    Outcome,
+    PackageFacts,
+    SourceKind,
+    SourceResult,
+)
 from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.causes import Cause
+from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.problem import Problem
 
 PUBLISHED = {LINUX: "linux", DARWIN: "darwin"}
@@ -45,6 +55,34 @@ def run(mirror, origin, *others, report=lambda _: None):
     )
     with asyncio.Runner(loop_factory=SimulatedLoop) as runner:
         return runner.run(run_audit(plan, report))[0]
+
+
+@table(
+    ("cause", "location", "has_checksums", "is_busy"),
+    [
+        ({"host": "files.test", "status": 503}, "", False, False),
+        ({"host": "files.test", "status": 429}, "", False, True),
+        ({"host": "files.test", "status": 403, "is_rate_limit": True}, "", False, True),
+        ({"host": "files.test", "status": 503, "stage": Stage.SIGNATURE}, "", False, True),
+        ({"host": ADDRESS.hostname.ascii, "status": 500}, "", False, True),
+        ({"host": "files.test", "status": 503}, "", True, True),
+        ({"host": "files.test", "status": 403}, "", True, False),
+        ({"host": "files.test"}, "", True, False),
+        ({"host": "redirected.test", "status": 503}, "https://files.test/a.zip", True, True),
+        ({"host": "zips.test", "status": 503}, "https://zips.test/a.zip", True, False),
+    ],
+)
+def test_server_error_shows_a_busy_host_only_after_a_real_response(cause, location, has_checksums, is_busy):
+    document = Document(name="SHA256SUMS", url="https://files.test/SHA256SUMS", sha256="0" * 64)
+    checksums = HashList(scheme="zh", documents=(document,), hashes=frozenset(), complete=True, authenticated=True)
+    failure = Cause(code=ProblemCode.HTTP_STATUS, **cause)
+    package = PackageFacts(platform=LINUX, outcome=Outcome.NO_ANSWER, location=location, cause=failure)
+    lists = (checksums,) if has_checksums else ()
+    origin = SourceResult(source=ORIGIN, outcome=Outcome.ANSWERED, packages=(package,), lists=lists)
+
+    found = find_busy_host(Audit(address=ADDRESS, version=VERSION, source_answers=(origin,)))
+
+    assert found == (failure if is_busy else None)
 
 
 class NeverOpens(ScriptedSource):

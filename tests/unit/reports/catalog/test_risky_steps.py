@@ -32,6 +32,7 @@ REVIEW_DIFF: Final = "with `lockwarden modules --diff`"
 SAFE_IF: Final = {
     "disowned": {"remove a hash": KEEP_IF_REPLACED},
     "unexplained": {"remove a hash": KEEP_IF_REPLACED},
+    "unpublished-platform": {"remove a hash": "that the change has added"},
     "approved-build-missing": {"remove a hash": "If you no longer use it"},
     # These hashes match no package, so they protect nothing.
     "refuses-every-archive": {"remove a hash": "are all malformed"},

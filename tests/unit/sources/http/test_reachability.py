@@ -33,7 +33,7 @@ async def refuse_connection(request):
         pytest.param(respond_with(302, headers={"location": "https://login.test/"}), True, id="redirect"),
         pytest.param(respond_with(200, content=bytes(100_000)), True, id="large page"),
         pytest.param(respond_with(503), False, id="outage"),
-        pytest.param(respond_with(429, headers={"retry-after": "1"}), False, id="rate limit"),
+        pytest.param(respond_with(429, headers={"retry-after": "1"}), True, id="rate limit"),
         pytest.param(refuse_connection, False, id="refused"),
         pytest.param(drop_packets, False, id="firewall"),
     ],

@@ -1,0 +1,203 @@
+"""Behind a mirror, a package that is new in the repository needs the publisher's or a person's word."""
+
+from dataclasses import replace
+from subprocess import CalledProcessError
+
+import pytest
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE
+from end_to_end.support.mirrors.company import NEW, OLD, POLICY, find_codes
+from end_to_end.support.mirrors.mirror_settings import configure
+from end_to_end.support.mirrors.office import ADDED, ROOT_FILES, WITHOUT_ORIGIN
+from end_to_end.support.repositories.fix_project import list_codes, list_hints
+from fakes.git_commands import git
+
+from lockwarden.demo.mirrors import write_packed
+
+pytestmark = pytest.mark.for_coverage
+
+BASE = "--base=HEAD"
+ZIP = f"{LINUX}.zip"
+
+
+def copy_root(office, *names):
+    office.project.write({f"copy/{name}": (office.project.directory / name).read_text() for name in names})
+
+
+def assert_not_written(office, *command, expected):
+    before = office.project.lock_file.read_text()
+    result = office.run(*command, expected=expected)
+    assert office.project.lock_file.read_text() == before
+    return result.out
+
+
+class TestBusyOrigin:
+    @pytest.fixture(autouse=True)
+    def _swap(self, office):
+        office.build(LINUX, NEW)
+        office.project.commit()
+
+    @pytest.mark.parametrize(
+        ("failing", "status", "expected"),
+        [
+            ("", 429, 3),
+            ("SHA256SUMS", 429, 3),
+            ("/versions", 503, 3),
+            (".sig", 502, 3),
+            (ZIP, 503, 3),
+            ("", 503, 0),
+            (ZIP, 403, 0),
+        ],
+    )
+    def test_only_a_busy_host_stops_a_new_release(self, office, failing, status, expected):
+        office.failing, office.status = failing, status
+        office.run("upgrade", "--all", expected=expected)
+        assert (NEW in office.project.lock_file.read_text()) is (expected == 0)
+        office.lock(version=NEW)
+        assert ("origin-busy" in find_codes(office.check(BASE, expected=expected), "warning")) is (expected == 3)
+
+    def test_release_that_the_base_locks_passes(self, office):
+        office.failing, office.status = "", 429
+        copy_root(office, *ROOT_FILES)
+        office.check("-r", BASE)
+
+    def test_lock_does_not_complete_the_release(self, office):
+        office.lock(office.mirrored[NEW][DARWIN].h1, version=NEW)
+        office.failing = ZIP
+        assert "origin-busy" in list_codes(assert_not_written(office, "lock", f"--platform={LINUX}", expected=1))
+
+    def test_hint_leads_past_a_firewall(self, office):
+        office.failing = ZIP
+        assert "with_origin = false" in office.run("upgrade", "--all", expected=3).out
+        office.project.write({POLICY: WITHOUT_ORIGIN})
+        office.project.commit()
+        office.run("upgrade", "--all")
+        office.check(BASE)
+
+    def test_resolve_does_not_choose_the_release(self, office):
+        directory = office.project.directory
+        git(directory, "checkout", "-b", "theirs")
+        office.lock(version=NEW)
+        office.project.commit()
+        git(directory, "checkout", "-b", "ours", "HEAD~")
+        office.lock(office.mirrored[OLD][LINUX].h1)
+        office.project.commit()
+        with pytest.raises(CalledProcessError):
+            git(directory, "merge", "theirs")
+        office.failing = ZIP
+        assert "--take" in assert_not_written(office, "resolve", "--write", expected=3)
+
+
+@pytest.mark.parametrize("is_signed", [True, False])
+def test_busy_host_hides_no_change_of_the_signer(office, signed_by_stranger, is_signed):
+    office.releases[NEW] = signed_by_stranger[NEW] if is_signed else replace(office.releases[NEW], offered=())
+    office.project.commit()
+    office.failing, office.status = f"{OLD}_SHA256SUMS", 429
+    assert office.run("upgrade", "--all", expected=None).code != 0
+    office.lock(version=NEW)
+    assert office.check(BASE, expected=None).code != 0
+
+
+class TestUnpublishedPlatform:
+    def test_it_needs_a_merged_approval(self, office):
+        office.project.commit()
+        before = office.project.lock_file.read_text()
+        office.build(ADDED)
+        assert find_codes(office.check(BASE, expected=1)) == {"unpublished-platform"}
+
+        office.approve(ADDED)
+        assert "merge the approval" in list_hints(office.run("check", BASE, expected=1).out)[0]
+
+        office.project.write({LOCK_FILE: before})
+        office.project.commit()
+        office.run("fix", f"--platform={ADDED}")
+        assert office.mirrored[OLD][ADDED].h1 in office.list_locked("h1")
+        office.check(BASE)
+
+    @pytest.mark.parametrize("command", ["lock", "fix"])
+    def test_no_write_adds_it(self, office, command):
+        office.project.commit()
+        office.build(ADDED)
+        git(office.project.directory, "checkout", "--", LOCK_FILE)
+        assert "press `C`" in assert_not_written(office, command, f"--platform={ADDED}", expected=1)
+
+    def test_upgrade_names_the_review_of_the_next_build(self, office):
+        office.build(ADDED, NEW)
+        office.build(ADDED)
+        office.project.commit()
+        assert "press `u`" in assert_not_written(office, "upgrade", "--all", expected=1)
+
+    def test_build_that_the_base_locks_may_spread(self, office):
+        own = office.build(ADDED)
+        office.project.commit()
+        copy_root(office, "main.tf")
+        office.run("fix", "copy", f"--upgrade=datadog/datadog={OLD}", f"--platform={ADDED}", f"--platform={LINUX}")
+        assert own.h1 in office.project.read_lock("copy")
+        office.check("-r", BASE)
+
+    def test_blocked_download_does_not_hide_it(self, office):
+        office.project.commit()
+        office.zip_again(LINUX)
+        office.build(ADDED)
+        office.failing, office.status = ".zip", 403
+        assert find_codes(office.check(BASE, expected=1)) == {"unpublished-platform"}
+
+    def test_it_passes_if_the_release_cannot_be_read(self, office):
+        office.project.commit()
+        office.build(ADDED)
+        office.failing = ""
+        office.check(BASE)
+
+    def test_publishers_package_may_serve_another_platform(self, office):
+        office.mirrored[OLD][ADDED] = office.mirrored[OLD].pop(DARWIN)
+        office.lock(office.mirrored[OLD][LINUX].h1)
+        office.project.commit()
+        office.lock()
+        assert "unpublished-platform" not in list_codes(office.run("check", BASE, expected=None).out)
+
+
+class TestCommittedMirror:
+    @staticmethod
+    def commit(office):
+        write_packed(office.project.directory / "packages", office.list_copies())
+        configure(office.project, 'filesystem_mirror { path = "packages" }')
+        office.project.commit()
+
+    @pytest.mark.parametrize(("is_swapped", "expected"), [(True, 1), (False, 0)])
+    def test_new_release_is_compared(self, office, is_swapped, expected):
+        if is_swapped:
+            office.build(LINUX, NEW)
+        self.commit(office)
+        office.run("upgrade", "--all", expected=expected)
+        assert (NEW in office.project.lock_file.read_text()) is not is_swapped
+        office.lock(version=NEW)
+        assert ("other-bytes" in find_codes(office.check(expected=expected))) is is_swapped
+
+        office.failing = ""
+        office.check()
+
+    @pytest.mark.parametrize("command", ["lock", "fix"])
+    def test_new_platform_is_compared(self, office, command):
+        office.build(DARWIN)
+        office.lock(office.mirrored[OLD][LINUX].h1)
+        self.commit(office)
+        assert_not_written(office, command, f"--platform={DARWIN}", expected=1)
+        office.lock()
+        assert "other-bytes" in find_codes(office.check(expected=1))
+
+    def test_patch_that_the_base_locks_is_left_alone(self, office):
+        own = office.build(LINUX)
+        self.commit(office)
+        assert_not_written(office, "lock", expected=0)
+        copy_root(office, "main.tf")
+        office.run("fix", "copy", f"--upgrade=datadog/datadog={OLD}")
+        assert own.h1 in office.project.read_lock("copy")
+
+        office.check("-r")
+        assert office.list_outside_requests() == []
+
+    def test_new_signer_is_refused(self, office, signed_by_stranger):
+        office.releases[NEW] = signed_by_stranger[NEW]
+        self.commit(office)
+        assert_not_written(office, "upgrade", "--all", expected=1)
+        office.lock(version=NEW)
+        assert "change-new-signer" in find_codes(office.check(expected=1))
