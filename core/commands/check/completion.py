@@ -21,6 +21,7 @@ from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.system.on_demand import is_supplying
 from lockwarden.core.values.errors import UnknownRevisionError
+from lockwarden.core.workspace.git.model import BaseKind
 
 if TYPE_CHECKING:
     from lockwarden.core.workspace.context_finder import ContextFinder
@@ -55,7 +56,10 @@ def complete_result(
     result = steps.report_edited_sources(result)
     result = steps.report_branch_packages(result)
 
-    # 5. If the change edits the rules, check the roots that they govern under the old and the new rules.
+    # 5. Warn if the base is a guess, and its rules may have had no review.
+    result = steps.report_environment_base(result)
+
+    # 6. If the change edits the rules, check the roots that they govern under the old and the new rules.
     return steps.compare_rules(result)
 
 
@@ -136,6 +140,17 @@ class _Steps(Struct, frozen=True, kw_only=True):
         from lockwarden.core.commands.check.branch_mirrors import report_branch_packages
 
         return report_branch_packages(result)
+
+    def report_environment_base(self, result: RunResult) -> RunResult:
+        base = self.options.automatic_base
+        if base is None or not self.finder.has_automatic_base or not result.reviews:
+            return result
+        is_guess = base.kind is BaseKind.BRANCH or base.is_for_branch
+        if not is_guess:
+            return result
+        from lockwarden.core.commands.check.environment_base import report_environment_base
+
+        return report_environment_base(result, base, self.finder)
 
     def compare_rules(self, result: RunResult) -> RunResult:
         if result.rules is None:

@@ -9,7 +9,9 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.problem import Problem
 
-LATE_CONTEXT_CODES: Final = frozenset({ProblemCode.SOURCE_ADDED, ProblemCode.SOURCE_EDITED})
+LATE_CONTEXT_CODES: Final = frozenset(
+    {ProblemCode.BASE_RULES_DIFFER, ProblemCode.SOURCE_ADDED, ProblemCode.SOURCE_EDITED}
+)
 
 
 def remove_late_findings(context: ReviewContext) -> ReviewContext:

@@ -98,8 +98,18 @@ def list_reviewed_branches(repository: Repository, fork_point: str) -> list[Bran
     branches = [branch for branch in list_shared_branches(git) if branch.is_long_lived]
     if head == fork_point or not branches:
         return branches
-    containing = _filter_containing(git, branches, head)
+    # HEAD may have gained further commits since it was tried there, so look for its first one.
+    own = git.check_output("rev-list", "--first-parent", f"{fork_point}..{head}", "--", operation=_OPERATION).split()
+    containing = _filter_containing(git, branches, own[-1].decode() if own else head)
     return [branch for branch in branches if branch.is_mainline or branch not in containing]
+
+
+def find_default_behind_environment(git: Git, ref: str) -> Branch | None:
+    """Return the default branch if `ref` is a branch such as `staging`, which takes commits without a review."""
+    branches = list_shared_branches(git)
+    if not any(branch.ref == ref and not branch.is_mainline for branch in branches):
+        return None
+    return min((branch for branch in branches if branch.is_mainline), key=_rank_branch, default=None)
 
 
 def _select_target(
@@ -149,7 +159,25 @@ def _find_parent_branch(repository: Repository, head: str, ref: str, branches: S
             return AT_HEAD
         # People push a topic branch to a branch such as `sandbox` to try it. That is no review.
         candidates = [branch for branch in candidates if branch not in containing]
+    candidates = _drop_trial_branches(git, head, candidates)
     return _compare_with_nearest(repository, head, candidates, BaseKind.BRANCH) if candidates else AT_HEAD
+
+
+def _drop_trial_branches(git: Git, head: str, candidates: list[Branch]) -> list[Branch]:
+    """Drop a branch such as `staging` that has merged HEAD's earlier commits, if HEAD did not start from it."""
+    mainlines = [branch.id for branch in candidates if branch.is_mainline]
+
+    def count_own_commits(branch: Branch, *others: str) -> int:
+        arguments = ("rev-list", "--count", "--first-parent", branch.id, "--not", *mainlines, *others, "--")
+        return int(git.check_output(*arguments, operation=_OPERATION))
+
+    while 0 < len(mainlines) < len(candidates) and (shared := _list_fork_points(git, head, candidates)):
+        nearest = _filter_containing(git, candidates, shared[0])[0]
+        # A branch that starts there has one of its first-parent commits that the mainlines lack.
+        if nearest.is_mainline or count_own_commits(nearest, head) < count_own_commits(nearest):
+            break
+        candidates = [branch for branch in candidates if branch != nearest]
+    return candidates
 
 
 def _compare_with_nearest(

@@ -28,6 +28,19 @@ class TestBranches:
         assert (base.kind, base.name) == (BaseKind.BRANCH, f"origin/{parent}")
         assert base.edited_paths == {str(work.folder / "mine.tf")}
 
+    def test_branch_that_was_tried_on_staging_keeps_its_base(self, home, server):
+        server.git("checkout", "staging")
+        server.git("merge", "--no-edit", "topic")
+        server.git("checkout", "main")
+        work = clone(home, server)
+        work.git("checkout", "topic")
+        edit(work, "later.tf")
+        assert choose(work).name == "origin/main"
+
+        repository = work.repository()
+        fork_point = repository.find_merge_base(repository.resolve_commit(MAIN)).id
+        assert {branch.short_name for branch in list_reviewed_branches(repository, fork_point)} == {"main", "develop"}
+
     def test_merged_hotfix_does_not_make_main_the_base(self, home, server):
         """`main` has more commits of its own than `develop`, and newer ones."""
         for _ in range(3):
