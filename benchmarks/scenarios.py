@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from benchmarks.approved_build import PATCHED_PROVIDER, measure_approved_build
+from benchmarks.branch_list import measure_branch_list
 from benchmarks.bumps import measure_opentofu_bump, measure_small_bump, measure_terraform_bump
 from benchmarks.commands import LONG_LIVED_PROVIDERS, measure_commands
 from benchmarks.deferring_hook import WIDE_PROVIDER, measure_deferring_hook
@@ -197,6 +198,7 @@ SCENARIOS: Final = {
     "deferring-hook": Scenario(WIDE_PROVIDER, measure_deferring_hook, OPENTOFU_HOST),
     "everyday": Scenario(EVERYDAY_PROVIDERS, measure_everyday_checks),
     "commands": Scenario(LONG_LIVED_PROVIDERS, measure_commands),
+    "branch-list": Scenario(LONG_LIVED_PROVIDERS, measure_branch_list),
     "latency": Scenario(ProviderSet("latency", 5, PLATFORMS, 2 * _MB), _measure_latency),
     "slow-link": Scenario(SMALL_PACKAGES, measure_slow_link),
     "slow-link-large": Scenario(LARGE_PACKAGES, measure_slow_link_start),

@@ -60,6 +60,10 @@ class World:
             sites.setdefault(host, {}).update(site)
         return cls(sites=MappingProxyType({host: MappingProxyType(site) for host, site in sites.items()}))
 
+    def __reduce__(self) -> tuple[object, ...]:
+        """The worker that checks the demo's branches gets a copy. `pickle` cannot copy a read-only mapping."""
+        return type(self).from_sites, ([(host, dict(site)) for host, site in self.sites.items()],)
+
     @property
     def hosts(self) -> tuple[str, ...]:
         return tuple(sorted(self.sites))

@@ -9,7 +9,9 @@ import re
 import sys
 import tempfile
 from collections.abc import Callable
+from contextlib import closing
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -21,8 +23,7 @@ from signed_index import TEMPLATE, SignedIndex, signed_index
 from textual.pilot import Pilot
 
 from lockwarden.cli.interactive import demo
-from lockwarden.cli.interactive.branch_session import BranchSession
-from lockwarden.cli.interactive.launch import LaunchOptions, build_app
+from lockwarden.cli.interactive.launch import LaunchOptions, build_app, start_session
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.change_plan import BasePlan
@@ -40,6 +41,7 @@ from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Site, World
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.state.branch_board import BranchBoard
 from lockwarden.tui.state.ports import Appearance
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.terminal.theme import ANSI_DARK, DARK, LIGHT
@@ -80,7 +82,13 @@ _APPEARANCES: Final = (
 )
 
 
-async def draw(app: LockwardenApp, path: Path, size: tuple[int, int], keys: tuple[str, ...]) -> None:
+async def draw(
+    app: LockwardenApp,
+    path: Path,
+    size: tuple[int, int],
+    keys: tuple[str, ...],
+    is_ready: Callable[[], bool] = lambda: True,
+) -> None:
     """Wait for the audit, press the keys and save a screenshot."""
     app.animation_level = "none"
     app.theme = app.setup.appearance.theme or DARK.name
@@ -95,6 +103,8 @@ async def draw(app: LockwardenApp, path: Path, size: tuple[int, int], keys: tupl
             await _wait_until_idle(app, pilot)
             while keys[0] in {"C", "M", "P", "s"} and not all(worker.is_finished for worker in app.workers):
                 await pilot.pause()
+        while not is_ready():
+            await pilot.pause(0.1)
         # The approval preview waits for the user's identity from Git.
         while "R" in keys and not isinstance(app.screen, FileDiffScreen):
             await pilot.pause()
@@ -186,18 +196,14 @@ def draw_all(shots: _Shots, directory: Path, make: Callable[[], LockwardenApp]) 
 
 
 def draw_branches(story: DemoStory, path: Path) -> None:
-    """A branch has a verdict once it has been opened, so open each one. The last picture replaces the others."""
     first = demo.prepare_story(story, latency=0.0)
-    assert first.configure_branch is not None  # noqa: S101
-    session = BranchSession(first.paths, None, first.runtime.second_reader)
-    for listed in session.queue.load().listing.branches:
-        session.queue.selected = listed.ref
-        with session.enter(listed) as (checkout, relocation):
-            options, runtime = first.configure_branch(relocation)
-            review = msgspec.structs.replace(
-                first, paths=(Path(),), options=options, runtime=runtime, checkout=checkout, is_from_list=True
-            )
-            asyncio.run(draw(build_app(review, session=session), path, (100, 12), ("P",)))
+    with closing(start_session(first)) as session:
+        app = build_app(first, session=session)
+        asyncio.run(draw(app, path, (110, 19), ("P",), is_ready=partial(_has_judged_all, session.queue.board)))
+
+
+def _has_judged_all(board: BranchBoard) -> bool:
+    return bool(board.branches) and all(map(board.find_result, board.branches))
 
 
 def main() -> None:

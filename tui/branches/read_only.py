@@ -26,11 +26,15 @@ _BASE_BINDINGS: Final = frozenset({"review.base", "review.compare_branch"})
 _MIN_NAME_WIDTH: Final = 30
 
 
+def is_writing(binding_id: str | None) -> bool:
+    return binding_id in _WRITING_BINDINGS
+
+
 def explain_refusal(binding_id: str | None, opened: OpenBranch | None) -> str:
     """Return why a key does nothing in a branch's review, or an empty string."""
     if opened is None:
         return ""
-    if binding_id in _WRITING_BINDINGS:
+    if is_writing(binding_id):
         return f"this review writes nothing. To edit the branch, run `{opened.branch.switch_command}`"
     # Without a base, the branch's own rules would apply.
     if binding_id in _BASE_BINDINGS:

@@ -101,12 +101,12 @@ class Launcher:
             except SuspendNotSupported as error:
                 raise LockwardenError("cannot run Git because this terminal cannot suspend the TUI") from error
 
-    def copy(self, text: str) -> None:
+    def copy(self, text: str, *, name: str = "") -> None:
         """Copy text through the terminal, and with the system's clipboard program if there is one."""
-        run_in_worker(self._host, partial(self._copy_and_report, text), group="copy")
+        run_in_worker(self._host, partial(self._copy_and_report, text, name or text), group="copy")
 
-    async def _copy_and_report(self, text: str) -> None:
-        self._app.show_message(f"{await self._copy(text)} {escape_controls(text)}")
+    async def _copy_and_report(self, text: str, name: str) -> None:
+        self._app.show_message(f"{await self._copy(text)} {escape_controls(name)}")
 
     async def _copy(self, text: str) -> str:
         """Return the verb for what happened. A terminal does not say whether it supports copying."""

@@ -2,32 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections import deque
+from collections.abc import Callable, Hashable
 from dataclasses import dataclass, field
 from enum import Enum, auto
-from typing import TYPE_CHECKING, NamedTuple
+from functools import cached_property
+from pathlib import Path
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from msgspec import Struct
 
-from lockwarden.core.reports.model.concerns import Attention
-
 if TYPE_CHECKING:  # Most sessions never open the list.
+    from datetime import datetime
+
     from lockwarden.core.commands.branch_review.listing import BranchListing, ListedBranch
+    from lockwarden.core.commands.branch_review.results import BranchJob, BranchResult, JobOutcome, JobProgress
+    from lockwarden.core.reports.model.result import RunResult
     from lockwarden.core.reports.model.reviewed_branch import ReviewedBranch
+    from lockwarden.core.values.errors import LockwardenError
     from lockwarden.core.workspace.git.model import Commit
-
-
-class BranchVerdict(Struct, frozen=True, kw_only=True):
-    """The result of a branch's review, with the two commits that it is about."""
-
-    attention: Attention
-    label: str
-    """One or two words."""
-    text: str
-    hint: str = ""
-    commit: str
-    base: Commit | None = None
-    """None if the branch could not be opened."""
+    from lockwarden.tui.state.branch_board import BranchBoard
 
 
 class OpenBranch(Struct, frozen=True, kw_only=True):
@@ -42,8 +36,38 @@ class OpenBranch(Struct, frozen=True, kw_only=True):
 
 class LoadedBranches(NamedTuple):
     listing: BranchListing
+    configuration: Hashable
+    """Identifies the contents of the CLI configuration."""
     has_changed: Callable[[], bool]
-    """Returns whether a ref may have moved since. Blocks, but starts no process."""
+    """Returns whether a ref may have moved since, or the configuration has changed. Blocks, but starts no process."""
+
+
+class SwitchPlan(NamedTuple):
+    top: Path
+    """The top of the user's working tree."""
+    arguments: tuple[str, ...]
+
+
+class BranchAccess(Protocol):
+    """The user's repository, whichever branch the current app shows."""
+
+    def load(self, *, retries: bool) -> LoadedBranches:
+        """Blocks, and raises LockwardenError. With `retries`, the branches that could not be read are read again."""
+
+    def start_job(self, job: BranchJob, listener: Callable[[JobOutcome | JobProgress], None]) -> None:
+        """Check a branch in the background. Another thread calls `listener`, and last with the outcome."""
+
+    def stop_jobs(self) -> None:
+        """Stop the running job, and forget the responses that the jobs share."""
+
+    def condense(self, result: RunResult, *, lacks_modules: bool) -> BranchResult:
+        """Turn the result of the open branch's review into its row. Blocks, and raises LockwardenError."""
+
+    def find_top(self) -> Path:
+        """Return the top of the user's working tree. Blocks, and raises LockwardenError."""
+
+    def plan_switch(self, revision: str, commit: str) -> SwitchPlan:
+        """Blocks, and raises LockwardenError if the branch must not be checked out."""
 
 
 class Destination(Enum):
@@ -51,25 +75,59 @@ class Destination(Enum):
     """The review with which the session began."""
 
 
+class Switched(NamedTuple):
+    """The user has checked a branch out. Its review replaces the first one."""
+
+    base: str
+
+
 @dataclass(kw_only=True)
 class BranchQueue:
-    load: Callable[[], LoadedBranches]
-    """Blocks, and raises LockwardenError."""
-    verdicts: dict[str, BranchVerdict] = field(default_factory=dict)
-    """By the branch's commit."""
+    open_access: Callable[[], BranchAccess]
+    has_changed: Callable[[], bool] = lambda: True
+    """Returns whether the list has to be read again. Blocks."""
+    messages: deque[tuple[BranchJob, JobOutcome | JobProgress]] = field(default_factory=deque)
+    """What the background check has reported. It goes on while no list is shown."""
+    responses_since: datetime | None = None
+    """When the background check has made the first of the requests whose responses it shares."""
     selected: str = ""
     """The full name of the branch at the list's cursor."""
-    request: ListedBranch | Destination | None = None
+    request: ListedBranch | Destination | Switched | None = None
     """What to show once the current app has quit. None ends the session."""
     starts_with_list: bool = False
+    opening_error: LockwardenError | None = None
+    """Why the requested branch could not be opened."""
 
-    def take_request(self) -> ListedBranch | Destination | None:
+    @property
+    def access(self) -> BranchAccess:
+        return self.open_access()
+
+    @cached_property
+    def board(self) -> BranchBoard:
+        from lockwarden.tui.state.branch_board import BranchBoard
+
+        return BranchBoard()
+
+    def take_request(self) -> ListedBranch | Destination | Switched | None:
         request, self.request = self.request, None
         return request
 
-    def find_verdict(self, branch: ListedBranch, listing: BranchListing) -> BranchVerdict | None:
-        """A verdict is forgotten when the branch or its base moves, because the rules come from the base's tip."""
-        verdict = self.verdicts.get(branch.commit)
-        if verdict is None or verdict.base is None:
-            return verdict
-        return verdict if listing.tips.get(verdict.base.ref) == verdict.base.id else None
+    def advance(self, now: datetime) -> bool:
+        """Take what the background check has reported, and give it the next job. Return whether anything changed."""
+        from lockwarden.tui.state.branch_board import MAX_AGE
+
+        has_news = bool(self.messages)
+        while self.messages:
+            self.board.receive(*self.messages.popleft(), now)
+        job = self.board.start_job(self.selected, now)
+        if job is None:
+            return has_news
+        if self.responses_since is not None and now - self.responses_since >= MAX_AGE:
+            self.stop_jobs()
+        self.responses_since = self.responses_since or now
+        self.access.start_job(job, lambda message: self.messages.append((job, message)))
+        return True
+
+    def stop_jobs(self) -> None:
+        self.access.stop_jobs()
+        self.responses_since = None

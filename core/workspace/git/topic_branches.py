@@ -7,8 +7,11 @@ import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from lockwarden.core.system.persistent_process import ProcessExitedError
+from msgspec.structs import replace
+
+from lockwarden.core.system.persistent_process import PersistentProcess, ProcessExitedError
 from lockwarden.core.system.processes import ProcessLimitError
+from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.git.branch_names import has_long_lived_name
 from lockwarden.core.workspace.git.branches import Branch
 from lockwarden.core.workspace.git.errors import build_git_error
@@ -16,10 +19,12 @@ from lockwarden.core.workspace.git.executable import Git
 from lockwarden.core.workspace.git.process import GitOutput, build_limit_error, decode_stderr
 
 _OPERATION: Final = "list the branches"
+_COMPARISON: Final = "list the changes of the branch"
 _HEADS: Final = "refs/heads/"
 _FIELDS: Final = "--format=%(objectname)%00%(refname)%00%(symref)%00%(committerdate:unix)%00%(authorname)"
-_BATCH_SIZE: Final = 100
-"""Lines per request, few enough to fit in the pipe buffer."""
+_SECONDS_PER_BRANCH: Final = 5.0
+"""A few crafted objects can list a billion files, and the other branches wait meanwhile."""
+_BYTES_PER_BRANCH: Final = 16 * 1024 * 1024
 _END: Final = b"/end/\n"
 """`diff-tree` echoes a line that names no object. No path starts with a slash."""
 
@@ -126,40 +131,43 @@ def _rank_newest_first(git: Git, commits: Collection[str]) -> dict[str, int]:
     return {id_: rank for rank, id_ in enumerate(listing.decode().split())}
 
 
-def list_file_changes(git: Git, fork_points: Mapping[str, str], name: str) -> dict[str, list[FileChange]]:
-    """Return the changes to the files with this name, for each tip that has any. Raises GitError."""
-    options = ("--stdin", "-r", "-z", "--raw", "--no-renames", "--no-abbrev")
-    process = git.start(
-        "--no-literal-pathspecs", "diff-tree", *options, "--", f":(glob)**/{name}", operation=_OPERATION
-    )
-    pairs = [f"{tip} {fork_point}" for tip, fork_point in fork_points.items()]
-    output = b""
+def list_file_changes(
+    git: Git, fork_points: Mapping[str, str], pathspecs: Sequence[str]
+) -> dict[str, list[FileChange] | GitError]:
+    """Return each tip's changes to the matching files, or why Git could not list them."""
+    options = ("--stdin", "--no-commit-id", "-r", "-z", "--raw", "--no-renames", "--no-abbrev")
+    git = replace(git, limits=replace(git.limits, seconds=min(git.limits.seconds, _SECONDS_PER_BRANCH)))
+    changes: dict[str, list[FileChange] | GitError] = {}
+    process = None
     try:
-        for start in range(0, len(pairs), _BATCH_SIZE):
-            process.send(_encode_lines(pairs[start : start + _BATCH_SIZE]) + _END, seconds=git.limits.seconds)
-            output += process.read_until(_END, max_bytes=git.limits.listing_bytes)
+        for tip, fork_point in fork_points.items():
+            if process is None or process.closed:
+                arguments = ("--no-literal-pathspecs", "diff-tree", *options, "--", *pathspecs)
+                process = git.start(*arguments, operation=_COMPARISON)
+            changes[tip] = _compare_commits(git, process, tip, fork_point)
+    finally:
+        if process is not None:
+            process.close()
+    return changes
+
+
+def _compare_commits(git: Git, process: PersistentProcess, tip: str, fork_point: str) -> list[FileChange] | GitError:
+    try:
+        process.send(_encode_lines([f"{tip} {fork_point}"]) + _END, seconds=git.limits.seconds)
+        output = process.read_until(_END, max_bytes=_BYTES_PER_BRANCH)
     except ProcessLimitError as error:
-        raise build_limit_error(error.stop, git.get_process_limits(), _OPERATION) from error
+        return build_limit_error(error.stop, git.get_process_limits(_BYTES_PER_BRANCH), _COMPARISON)
     except ProcessExitedError as error:
         result = GitOutput(exit_code=error.exit_code, stdout=b"", stderr=decode_stderr(error.stderr))
         is_partial = git.is_partial_clone()
-        raise build_git_error(result, operation=_OPERATION, directory=git.directory, is_partial=is_partial) from error
-    finally:
-        process.close()
-    return _parse_changes(output)
+        return build_git_error(result, operation=_COMPARISON, directory=git.directory, is_partial=is_partial)
 
-
-def _parse_changes(output: bytes) -> dict[str, list[FileChange]]:
-    by_tip: dict[str, list[FileChange]] = {}
-    changes: list[FileChange] = []
-    fields = iter(output.split(b"\0")[:-1])
-    for field in fields:
-        if field.startswith(b":"):
-            _, _, old, new, _ = field.decode().split(" ")
-            changes.append(FileChange(next(fields), _keep_existing(old), _keep_existing(new)))
-        else:
-            changes = by_tip[field.decode()] = []
-    return by_tip
+    fields = output.split(b"\0")
+    changes = []
+    for summary, path in zip(fields[::2], fields[1::2], strict=False):
+        _, _, old, new, _ = summary.decode().split(" ")
+        changes.append(FileChange(path, _keep_existing(old), _keep_existing(new)))
+    return changes
 
 
 def _keep_existing(id_: str) -> str:

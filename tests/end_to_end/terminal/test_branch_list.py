@@ -1,17 +1,17 @@
-"""The TUI reviews a branch without writing, and lists the branches with the verdicts of those that were opened."""
+"""The TUI lists the branches, checks each one in a worker process, and reviews one without writing."""
 
 import errno
-from contextlib import contextmanager
 from unittest.mock import patch
 
 import pytest
 from end_to_end.support.repositories.bot_branches import push_branch, start_team, take_snapshot
 from end_to_end.support.repositories.fix_project import PLANTED_H1
+from end_to_end.support.tui.branch_list import open_row, play, select_row, wait_for_results
 from end_to_end.support.tui.hint_following import confirm
-from fakes.driver import drive
 
-from lockwarden.tui.app import LockwardenApp
+from lockwarden.core.commands.branch_review.results import Standing
 from lockwarden.tui.branches.screen import BranchesScreen
+from lockwarden.tui.screens.confirm import ConfirmScreen
 
 
 @pytest.fixture
@@ -22,72 +22,31 @@ def team(project):
     return team
 
 
-@contextmanager
-def play(*scenarios):
-    """Give each app of the session the next scenario, in place of a terminal."""
-    remaining = list(scenarios)
-
-    def run(app):
-        code = drive(app, remaining.pop(0), size=(140, 40))
-        return None if code == -1 else code
-
-    with (
-        patch("lockwarden.cli.interactive.review.is_interactive", lambda: True),
-        patch("lockwarden.cli.interactive.launch.run_interruptible", run),
-        patch("lockwarden.cli.interactive.launch.tune_gc"),
-        patch.object(LockwardenApp, "run_async", lambda app: app),
-    ):
-        yield
-    assert remaining == []
-
-
-def find_row(driver, name: str) -> str:
-    return next(line for line in driver.lines if line.startswith(f"│ {name} "))
-
-
-async def open_row(driver, name: str) -> None:
-    await driver.until_shown(name)
-    rows = driver.screen.query_one("#branches")
-    await driver.press("g")
-    while rows.selected.name != name:
-        await driver.press("j")
-    await driver.press("enter")
-
-
-def test_a_verdict_covers_the_whole_branch_and_lasts_until_a_tip_moves(team):
+def test_a_review_updates_its_row_and_a_moved_target_is_judged_again_from_the_cache(team):
     async def in_checkout(driver):
         await driver.press("P")
-        await driver.until_shown("0 of 2 opened")
+        assert await wait_for_results(driver) == {"planted": Standing.UNVERIFIED, "origin/honest": Standing.UNVERIFIED}
         assert "✓" not in driver.text
-        assert "origin/planted" not in driver.text
         await open_row(driver, "planted")
 
     async def in_planted(driver):
         await driver.press("escape")
-        await driver.until_shown("1 of 2 opened")
-        assert "✗ Failed" in find_row(driver, "planted")
-        await open_row(driver, "origin/honest")
-
-    async def in_honest(driver):
-        await driver.press("escape")
-        await driver.until_shown("2 of 2 opened")
-        assert "✓ Passed" in find_row(driver, "origin/honest")
+        await driver.until_shown("✗ a hash matches no package", "1 failed", "1 unverified")
         await driver.press("escape")
 
     async def back_in_checkout(driver):
         assert driver.app.setup.branch is None
         await driver.press("P")
-        await driver.until_shown("2 of 2 opened")
-        amended = team.git("commit-tree", "-p", "planted", "-m", "Again", "planted^{tree}").strip()
-        team.git("update-ref", "refs/remotes/origin/planted", amended)
-        await driver.until_shown("2 of 3 opened")
+        await driver.until_shown("1 failed", "1 unverified")
+        downloads = team.project.list_downloads()
         moved = team.git("commit-tree", "-p", "main", "-m", "Later", "main^{tree}").strip()
         team.git("update-ref", "refs/remotes/origin/main", moved)
-        await driver.until_shown("0 of 3 opened")
+        await driver.until_shown("1 failed", "1 passed")
+        assert team.project.list_downloads() == downloads
         await driver.press("q")
 
     # The planted hash is in another root than the one in which the session starts.
-    with play(in_checkout, in_planted, in_honest, back_in_checkout):
+    with play(in_checkout, in_planted, back_in_checkout):
         team.project.lockwarden.run(folder=team.project.directory / "dev", expected=0)
     assert team.project.lockwarden.leftovers() == []
 
@@ -112,7 +71,7 @@ def test_quitting_in_a_branch_keeps_the_checkouts_failure(team, is_planted_here,
     assert ("In your checkout" in result.out) is is_planted_here
 
 
-def test_full_disk_while_a_branch_opens_does_not_hide_an_earlier_write(team):
+def test_a_full_disk_while_a_branch_opens_ends_neither_the_session_nor_an_earlier_write(team):
     team.lock("dev", "old", PLANTED_H1)
 
     async def in_checkout(driver):
@@ -121,21 +80,33 @@ def test_full_disk_while_a_branch_opens_does_not_hide_an_earlier_write(team):
         await driver.press("P")
         await open_row(driver, "origin/honest")
 
+    async def back_in_list(driver):
+        await driver.until_shown("No space left on device")
+        await driver.press("escape")
+        assert driver.shows(BranchesScreen)
+        await driver.press("q")
+
     full_disk = OSError(errno.ENOSPC, "No space left on device")
-    with play(in_checkout), patch("lockwarden.cli.shared.branch_checkout.check_out_branch", side_effect=full_disk):
-        result = team.run(expected=2)
+    with (
+        play(in_checkout, back_in_list),
+        patch("lockwarden.cli.shared.branch_checkout.check_out_branch", side_effect=full_disk),
+    ):
+        result = team.run()
     assert PLANTED_H1 not in team.project.read_lock("dev")
-    assert "dev/.terraform.lock.hcl" in result.err
+    assert "Wrote dev/.terraform.lock.hcl" in result.out
 
 
-def test_each_key_that_would_write_names_the_command_to_switch(team):
+def test_each_key_that_would_write_offers_to_switch(team):
     before = take_snapshot(team)
 
     async def scenario(driver):
         assert team.git("rev-parse", "--short=8", "planted").strip() in driver.lines[1]
-        for keys in ("space", "f", "w", "e", "E", "X", "R", "K t", "T", "e", "escape s t"):
+        for keys in ("space", "f", "w", "e", "E", "X", "R", "K T", "e", "escape s t"):
             await driver.press(*keys.split())
-            assert "`git switch --no-overwrite-ignore planted`" in driver.message, keys
+            await driver.reach(ConfirmScreen)
+            assert "Switch to planted?" in driver.text, keys
+            await driver.press("escape")
+            await driver.settle()
         await driver.press("escape", "b")
         assert driver.screen is driver.review_screen
         await driver.press("q")
@@ -147,17 +118,32 @@ def test_each_key_that_would_write_names_the_command_to_switch(team):
     assert take_snapshot(team) == before
 
 
-def test_a_review_of_one_root_gives_the_branch_no_verdict(team):
+def test_a_read_only_session_neither_fetches_nor_switches(team):
+    async def scenario(driver):
+        await driver.press("f")
+        assert "`git switch --no-overwrite-ignore planted`" in driver.message
+        await driver.press("P")
+        await wait_for_results(driver)
+        for key in "fs":
+            await driver.press(key)
+            assert "read-only" in driver.message
+        await driver.press("q")
+
+    with play(scenario):
+        team.run("--read-only", "--branch", "planted", expected=1)
+
+
+def test_a_review_of_one_root_gives_the_branch_no_result(team):
     async def scenario(driver):
         await driver.press("P")
-        await driver.until_shown("0 of 2 opened")
+        assert (await wait_for_results(driver))["planted"] is Standing.UNVERIFIED
         await driver.press("q")
 
     with play(scenario):
         team.run("--branch", "planted", "dev")
 
 
-def test_the_list_says_why_a_branch_cannot_be_opened(team):
+def test_a_branch_that_cannot_be_read_marks_only_its_own_row(team):
     def add_submodule(team):
         team.lock("dev", "new")
         (team.project.directory / "vendor").mkdir()
@@ -165,14 +151,14 @@ def test_the_list_says_why_a_branch_cannot_be_opened(team):
 
     push_branch(team, "submodule", add_submodule)
 
-    async def first(driver):
+    async def scenario(driver):
         await driver.press("P")
-        await open_row(driver, "origin/submodule")
-
-    async def second(driver):
-        assert driver.shows(BranchesScreen)
-        await driver.until_shown("Not checked", "git submodule update")
+        results = await wait_for_results(driver)
+        assert results.pop("origin/submodule") is Standing.INCOMPLETE
+        assert set(results.values()) == {Standing.UNVERIFIED}
+        await select_row(driver, "origin/submodule")
+        await driver.until_shown("git submodule update")
         await driver.press("q")
 
-    with play(first, second):
+    with play(scenario):
         team.run()

@@ -1,0 +1,48 @@
+"""Decide whether the TUI may check a branch out, and with which command."""
+
+from typing import Final
+
+from lockwarden.core.values.errors import InputError, UnknownRevisionError
+from lockwarden.core.workspace.git.repository import Repository
+
+_HEADS: Final = "refs/heads/"
+_REMOTES: Final = "refs/remotes/"
+_SWITCH: Final = ("switch", "--no-overwrite-ignore")
+"""A branch can commit `terraform.tfstate`. By default, Git replaces the user's ignored file of that name."""
+
+
+def plan_switch(repository: Repository, revision: str, commit: str) -> tuple[str, ...]:
+    """Return the arguments with which Git checks out exactly the reviewed commit. Blocks, and raises InputError."""
+    branch = repository.resolve_commit(revision)
+    if branch.id != commit:
+        raise InputError("the branch has moved since it was checked", hint="review its new commit first")
+    # Git would carry the changes over to the branch, where they could end up in its next commit.
+    status = ("status", "--porcelain", "--untracked-files=no", "--ignore-submodules=dirty")
+    if repository.git.check_output(*status, operation="look for uncommitted changes"):
+        raise InputError("your checkout has uncommitted changes", hint="commit or stash them, and switch again")
+
+    name = _get_local_name(branch.ref)
+    if not name:
+        return (*_SWITCH, "--detach", commit)
+    try:
+        local = repository.resolve_commit(_HEADS + name)
+    except UnknownRevisionError:
+        return (*_SWITCH, "--create", name, branch.ref)
+    if local.id != commit:
+        raise InputError(
+            f"your local branch {name} is at another commit than the one that was checked",
+            hint="update or rename the local branch, and switch again",
+        )
+    return (*_SWITCH, name)
+
+
+def _get_local_name(ref: str) -> str:
+    """Return an empty string for a tag, for a revision such as `topic~2`, and for a name that Git would misread."""
+    if ref.startswith(_HEADS):
+        name = ref.removeprefix(_HEADS)
+    elif ref.startswith(_REMOTES):
+        name = ref.removeprefix(_REMOTES).partition("/")[2]
+    else:
+        return ""
+    is_misread = name in {"HEAD", "@"} or name.startswith("-") or any(sign in name for sign in ("~", "^", "@{"))
+    return "" if is_misread else name
