@@ -42,11 +42,11 @@ class UserGit(Struct, frozen=True, kw_only=True):
     directory: Path
     environ: Mapping[str, str]
     announce: Callable[[str], None] = lambda _: None
-    """Receives each subcommand before it runs, such as `git fetch`."""
+    """Prints a line between the output of the commands."""
 
     def run(self, *arguments: str, runs_hooks: bool = True) -> None:
         """Run a command with the terminal as its input and output. `arguments` start with the subcommand."""
-        self.announce(f"git {arguments[0]}")
+        self.announce(f"running git {arguments[0]}")
         self._run(arguments, () if runs_hooks else _WITHOUT_HOOKS, {})
 
     def read(self, *arguments: str, index: Path | None = None) -> str:

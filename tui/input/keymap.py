@@ -46,6 +46,7 @@ _YIELDING_DEFAULTS: Final = (
     "review.approve_package",
     "mirror.save_url",
     "review.branches",
+    "review.commit",
 )
 """Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [

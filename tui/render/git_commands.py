@@ -1,4 +1,4 @@
-"""Show the Git commands that end a review, so that they still work when they are pasted."""
+"""Say how to end a review: with the key that commits, or with Git commands that still work when they are pasted."""
 
 from collections.abc import Iterator, Sequence
 from typing import Final
@@ -9,9 +9,11 @@ from lockwarden.core.commands.commit_preview.commit_verdict import Answer, Commi
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values import Severity
 from lockwarden.core.values.text.amounts import summarize_names
-from lockwarden.tui.render.prose import QUIET
+from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.prose import QUIET, format_sentence
 from lockwarden.tui.render.styles import ATTENTION, SEVERITIES
 from lockwarden.tui.render.text import measure_width, render_plain
+from lockwarden.tui.state.commit_offer import CommitOffer
 from lockwarden.tui.state.finish import Finish
 from lockwarden.tui.state.overview import Overview
 
@@ -19,13 +21,17 @@ _MAX_COMMAND_LINES: Final = 4
 _MAX_SHOWN_FILES: Final = 2
 _MAX_PRINTED_FILES: Final = 20
 _CONTINUATION: Final = " \\"
+_KEY_INTRODUCTIONS: Final = {
+    False: "To finish, press ⟨commit⟩ to preview the commit.",
+    True: "To finish, press ⟨commit⟩ to preview the commits. The new rules must merge first.",
+}
 _STAGING_INTRODUCTIONS: Final = {
     Answer.UNMERGED: "When none of these files has a conflict left, run:",
     Answer.PARTLY_STAGED: "To stage the rest, run:",
 }
 
 
-def render_finish(overview: Overview, width: int) -> Iterator[Content]:
+def render_finish(overview: Overview, offer: CommitOffer, width: int) -> Iterator[Content]:
     finish = overview.finish
     if finish is None:
         return
@@ -33,9 +39,13 @@ def render_finish(overview: Overview, width: int) -> Iterator[Content]:
     if not finish.is_solved:
         indicator = SEVERITIES[Severity.NOTE]
     introduction = _introduce(overview)
-    lines = [line for words in finish.commands for line in _wrap_command(words, width)]
+    lines = [line for words in finish.commands for line in wrap_command(words, width)]
+    if offer.request is not None:
+        introduction, lines = expand_keys(_KEY_INTRODUCTIONS[offer.request.needs_rules_first]), []
+    elif offer.needs_signature:
+        indicator, introduction, lines = SEVERITIES[Severity.NOTE], format_sentence(offer.refusal), []
     # Half a command would still run.
-    if len(lines) > _MAX_COMMAND_LINES or max(map(measure_width, lines)) > width:
+    elif len(lines) > _MAX_COMMAND_LINES or max(map(measure_width, lines), default=0) > width:
         introduction, lines = "To finish, quit and run the printed Git commands.", []
         if overview.verdict is not None and overview.verdict.answer is Answer.RULES_FIRST:
             introduction = "To finish, quit and make two commits with the printed Git commands."
@@ -65,7 +75,8 @@ def _list_staging_steps(verdict: CommitVerdict | None) -> tuple[str, ...]:
 def _introduce(overview: Overview) -> str:
     """Return the line above the Git commands of `overview.finish`."""
     if overview.verdict is not None and overview.verdict.answer is Answer.MERGE_RULES_FIRST:
-        return f"Commit the {overview.verdict.subjects[0]} on a new branch, and merge that before this one:"
+        step = expand_keys("run `lockwarden` in a terminal and press ⟨commit⟩")
+        return f"To put your edit to the {overview.verdict.subjects[0]} on a branch of its own, {step}."
     if overview.verdict is not None and overview.verdict.answer is Answer.RULES_FIRST:
         return "Make two commits. Merge the first on its own, as CI uses the base's policy:"
     return "To finish, run:"
@@ -76,7 +87,7 @@ def _note_left_out(finish: Finish, limit: int) -> Iterator[str]:
         yield f"Not added: {summarize_names(finish.left_out, limit)}"
 
 
-def _wrap_command(words: Sequence[str], width: int) -> Iterator[str]:
+def wrap_command(words: Sequence[str], width: int) -> Iterator[str]:
     line = f"  {words[0]}"
     for word in words[1:]:
         if measure_width(f"{line} {word}{_CONTINUATION}") > width:

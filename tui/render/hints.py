@@ -22,6 +22,7 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "fetch modules": ("review.fetch_modules", "F"),
         "fix": ("review.fix", "f"),
         "write": ("review.write", "w"),
+        "commit": ("review.commit", "S"),
         "sources": ("review.sources", "s"),
         "resolve": ("review.resolve", "m"),
         "keys": ("review.keys", "K"),

@@ -11,6 +11,7 @@ from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import WAITING, ColorRole, Indicator
 from lockwarden.tui.render.text import join_lines, render_plain
+from lockwarden.tui.state.commit_offer import CommitOffer
 from lockwarden.tui.state.files import Freshness
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
@@ -27,7 +28,7 @@ _INDICATORS: Final = MappingProxyType(
 )
 
 
-def render_banner(view: View, activity: str, width: int, *, is_writing: bool) -> Content:
+def render_banner(view: View, offer: CommitOffer, activity: str, width: int, *, is_writing: bool) -> Content:
     """Render the warnings about the whole run. The problems of a lock file have rows in the list instead."""
     lines = [_render_audit_end(view.session)]
     if view.files.freshness is Freshness.OUT_OF_DATE:
@@ -37,7 +38,7 @@ def render_banner(view: View, activity: str, width: int, *, is_writing: bool) ->
     if activity:
         lines.append(render_plain(f"{WAITING.glyph} {activity}", "$text-accent"))
     elif view.files.freshness is Freshness.CURRENT and not is_writing:
-        lines += render_finish(view.overview, width)
+        lines += render_finish(view.overview, offer, width)
     if (branch := view.unreviewed_branch) is not None:
         ahead = f"{format_count(branch.commits, 'commit')} ahead of {branch.default_branch}"
         step = expand_keys("Press ⟨compare branch⟩ to compare")

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Final
 
+from msgspec.structs import replace
 from textual.content import Content
 from textual.screen import Screen
 from textual.widgets import Static
@@ -25,6 +26,7 @@ from lockwarden.tui.render.root_names import RootNames
 from lockwarden.tui.render.rule_review import render_rule_problems
 from lockwarden.tui.render.styles import UNWRITTEN
 from lockwarden.tui.render.text import join_spaced, render_plain, shorten_middle
+from lockwarden.tui.review.committing import Committer
 from lockwarden.tui.review.detail_pane import DetailPane
 from lockwarden.tui.review.header import Header, build_headline
 from lockwarden.tui.review.pane_content import PaneContent, lay_out_pane, measure_essentials
@@ -58,8 +60,8 @@ _MIN_HEIGHT_FOR_BOTH: Final = 30
 
 
 class ReviewRenderer:
-    def __init__(self, screen: Screen[None]) -> None:
-        self._screen = screen
+    def __init__(self, screen: Screen[None], committer: Committer) -> None:
+        self._screen, self._committer = screen, committer
         self._root_names = RootNames(())
         self._early_rows = EarlyRows()
         self._cached_listing: object = None
@@ -115,6 +117,8 @@ class ReviewRenderer:
         headline = build_headline(
             view.files, view.overview, title=setup.title, note=setup.title_note, is_writing=is_writing
         )
+        if not is_writing and self._committer.find_offer(view.files).request is not None:
+            headline = replace(headline, commit_key=expand_keys("⟨commit⟩"))
         self._screen.query_one(Header).headline = headline
 
     def _draw_frame(self, view: View, situation: Situation) -> None:
@@ -124,7 +128,9 @@ class ReviewRenderer:
 
         banner = self._screen.query_one("#banner", Static)
         width = self._screen.app.size.width - banner.gutter.width
-        content = render_banner(view, situation.activity, width, is_writing=is_writing)
+        content = render_banner(
+            view, self._committer.find_offer(view.files), situation.activity, width, is_writing=is_writing
+        )
         update_if_changed(banner, content)
         banner.display = bool(content)
 

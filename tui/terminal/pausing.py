@@ -16,7 +16,7 @@ async def wait_for_enter(message: str) -> None:
     loop, has_line = asyncio.get_running_loop(), asyncio.Event()
     discard_unread_input()
     with suppress(OSError):  # The terminal may have been disconnected.
-        screen.write(f"\nlockwarden: {escape_controls(message)}. Press Enter to return to the TUI. ")
+        screen.write(f"\nlockwarden: {escape_controls(message)}\nPress Enter to return to the TUI. ")
         screen.flush()
         loop.add_reader(keyboard, has_line.set)
         try:

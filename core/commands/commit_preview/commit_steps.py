@@ -1,4 +1,4 @@
-"""Work out the Git commands that commit a reviewed change. They are only shown, never run."""
+"""Work out which files commit a reviewed change, and the Git commands to show if the TUI does not commit it."""
 
 import os
 from collections.abc import Collection, Iterable, Iterator
@@ -12,6 +12,7 @@ from lockwarden.core.terraform.configuration.parsing.names import UNIT_FILE, is_
 from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.trust.approvals.model import SIGNATURE_FILES
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.module_lock_path import MODULE_LOCK
 from lockwarden.core.values.text.shell_words import quote_word
 from lockwarden.core.workspace.changes.edited_files import FileKind
 from lockwarden.core.workspace.changes.uncommitted import PendingCommit, UnstagedWork
@@ -41,6 +42,7 @@ def find_unstaged_work(
     # 1. Find the rules. pre-commit refuses every commit while its own configuration has unstaged edits.
     unstaged = UnstagedPaths(repository)
     rules = set(_iter_rule_files(state, changed))
+    mergeable_rules = rules - {repository.root / MODULE_LOCK}
     configuration = repository.root / _HOOK_CONFIGURATION
     if unstaged.needs_adding(configuration) and not unstaged.is_untracked(configuration):
         rules.add(configuration)
@@ -67,13 +69,14 @@ def find_unstaged_work(
     edited = map(Path, {*filter(is_in_root, unstaged.found), *unstaged.find_edited(is_in_root)})
     others = (path for path in edited if path not in pending and path not in rules and unstaged.needs_adding(path))
     return UnstagedWork(
+        top=repository.root,
         rules=format_paths(rules),
+        mergeable_rules=format_paths(mergeable_rules),
         unstaged_rules=format_paths(filter(unstaged.needs_adding, rules)),
         tracked=format_paths(tracked),
         untracked=format_paths(untracked),
         left_out=format_paths(others),
         has_staged=bool(index.changed),
-        has_staged_inputs=not rules.issuperset(index.changed),
         is_merging=bool(repository.find_merge_sides()),
     )
 
@@ -139,24 +142,12 @@ def list_git_commands(commit: PendingCommit, *, needs_rules_first: bool) -> list
     return lines
 
 
-def list_rules_branch_commands(commit: PendingCommit) -> list[list[str]]:
-    """Like `list_git_commands`, but the last line commits the rules on a branch of their own."""
-    work, branch = commit.work, commit.rules_branch
-    if work is None or branch is None or commit.unstaged or work.is_merging:
-        return []
-    create_branch = ["git switch --no-track -c", branch.name, branch.start]
-
-    # 1. Git takes the edits along if the files are the same on both branches. A bot's branch then stays untouched.
-    has_other_work = bool(work.tracked or work.untracked or work.has_staged_inputs)
-    if not has_other_work and not branch.has_committed_rules:
-        add, commit_rules = _build_command("git add", work.unstaged_rules), _build_command("git commit", work.rules)
-        return [_chain(create_branch, add, commit_rules)]
-
-    # 2. Otherwise it would refuse to switch. Commit everything here, and copy the rules. Equal edits merge cleanly.
-    copy_rules = _build_command("git restore -SW --source=@{-1}", work.rules)
-    # After a refused commit, the copy would overwrite the uncommitted rules. So each line waits for the one before.
-    commit_here = ([*line, "&&"] for line in list_git_commands(commit, needs_rules_first=True))
-    return [*commit_here, _chain(create_branch, copy_rules, ["git commit"])]
+def select_unstaged_files(commit: PendingCommit) -> list[str]:
+    """Return all that the commands would add. If the user has left a whole root out, they add no other file either."""
+    work = commit.work
+    if work is None or commit.unstaged:
+        return list(commit.files_to_add)
+    return [*commit.files_to_add, *work.untracked, *work.unstaged_rules, *(() if work.has_staged else work.tracked)]
 
 
 def format_git_add(paths: Collection[str]) -> str:

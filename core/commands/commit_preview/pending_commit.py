@@ -12,7 +12,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.commands.commit_preview.commit_steps import find_unstaged_work
-from lockwarden.core.commands.commit_preview.target_rules import add_target
+from lockwarden.core.commands.commit_preview.target_rules import add_target, names_target
 from lockwarden.core.commands.hooks.offline_checks import (
     check_required_lock_files,
     compare_with_base,
@@ -50,7 +50,7 @@ def describe_commit(
 ) -> PendingCommit:
     """`state` comes from `describe_change`. Raises GitError if the repository is damaged."""
     # With another base, the user asks about the pull request and not about the next commit.
-    wants_verdict = has_verdict and (finder.base in {"", HEAD} or finder.has_automatic_base)
+    wants_verdict = has_verdict and not names_target(finder)
     commit = PendingCommit()
     try:
         found = map(finder.repositories.find, _list_open_paths(state))
@@ -58,11 +58,9 @@ def describe_commit(
         staged = [copy for repository in repositories for copy in find_staged_copies(repository, finder.directory)]
         commit = PendingCommit(staged=tuple(staged))
         if repositories and wants_verdict:
-            if finder.has_automatic_base:  # The state also has the edits that the branch has committed.
-                edited_files = find_edited_files(_list_open_paths(state), finder.with_base(HEAD))
-                state = replace(state, edited_files=edited_files)
-            commit = _CommitLoader(state, finder, repositories, settings_for).load(commit)
-            commit = add_target(commit, state, finder, settings_for)
+            commit = _load_commit(commit, state, finder, repositories, settings_for)
+        elif has_verdict and any(map(_has_uncommitted_edit, repositories)):
+            commit = replace(commit, under_named_base=_load_commit(commit, state, finder, repositories, settings_for))
     except GitError as error:
         if error.code == "damaged":
             raise
@@ -70,10 +68,28 @@ def describe_commit(
         if wants_verdict and error.code != "outside":
             return replace(commit, has_changes=True, git_error=error.message)
     except PolicyError:
-        return replace(commit, has_changes=True, lacks_policy=True)
+        if wants_verdict:
+            return replace(commit, has_changes=True, lacks_policy=True)
     except LockwardenError:
         return commit  # The commit then gets no verdict.
     return commit
+
+
+def _has_uncommitted_edit(repository: Repository) -> bool:
+    return bool(ChangedPaths(repository, [repository.resolve_commit(HEAD).id]).found_by_suffix)
+
+
+def _load_commit(
+    commit: PendingCommit,
+    state: LoadedState,
+    finder: ContextFinder,
+    repositories: Sequence[Repository],
+    settings_for: SettingsFor,
+) -> PendingCommit:
+    if finder.has_automatic_base or names_target(finder):  # The state also has the edits that the branch has committed.
+        state = replace(state, edited_files=find_edited_files(_list_open_paths(state), finder.with_base(HEAD)))
+    commit = _CommitLoader(state, finder, repositories, settings_for).load(commit)
+    return add_target(commit, state, finder, settings_for)
 
 
 def _list_open_paths(state: LoadedState) -> list[Path]:

@@ -6,7 +6,6 @@ Until then, the rules on disk apply to the review and to a plain `check`. Both w
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
-from typing import Final
 
 from msgspec.structs import replace
 
@@ -14,12 +13,15 @@ from lockwarden.core.commands.loading.state import LoadedState
 from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.errors import ApprovalsError, PolicyError
-from lockwarden.core.workspace.changes.uncommitted import HookInput, PendingCommit, RulesBranch
+from lockwarden.core.workspace.baseline.baselines import HEAD
+from lockwarden.core.workspace.changes.uncommitted import HookInput, PendingCommit
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.git.model import BaseKind
 
-_SHORT_ID_DIGITS: Final = 7
-_START_ID_DIGITS: Final = 12
+
+def names_target(finder: ContextFinder) -> bool:
+    """Return whether the user has named a base other than HEAD."""
+    return finder.base not in {"", HEAD} and not finder.has_automatic_base
 
 
 def add_target(
@@ -28,11 +30,13 @@ def add_target(
     """Raises GitError."""
     base = finder.automatic_base
     is_topic_branch = base is not None and finder.has_automatic_base and base.kind is BaseKind.BRANCH
-    if base is None or not is_topic_branch or commit.work is None or not commit.work.rules:
+    if not (is_topic_branch or names_target(finder)) or commit.work is None or not commit.work.rules:
         return commit
 
     # The review has compared the configurations already, and the rules do not change that result.
-    as_job = replace(finder, automatic_base=replace(base, applies_rules=True), configurations=None)
+    as_job = replace(finder, configurations=None)
+    if base is not None and is_topic_branch:
+        as_job = replace(as_job, automatic_base=replace(base, applies_rules=True))
     at_target = {}
     for file in state.files:
         if file.lock_file is None or file.is_deleted:
@@ -41,15 +45,4 @@ def add_target(
             with suppress(ApprovalsError, PolicyError):  # `check` reports rules that it cannot read.
                 loaded = replace(file, context=as_job.load_context(file.lock_file))
                 at_target[Path(file.path)] = HookInput(loaded, settings_for(file.lock_file))
-    if not at_target:
-        return commit
-
-    baseline = finder.history.find_baselines(next(iter(at_target)), finder.base)[0]
-    head = baseline.repository.resolve_commit("HEAD").id
-    start = baseline.merge_base.id
-    branch = RulesBranch(
-        name=f"rules-for-{head[:_SHORT_ID_DIGITS]}",
-        start=start[:_START_ID_DIGITS],
-        has_committed_rules=base.applies_rules,
-    )
-    return replace(commit, at_target=at_target, rules_branch=branch)
+    return replace(commit, at_target=at_target)

@@ -1,7 +1,5 @@
 """A plain `check`, the API, the TUI, a pull request's job, its hook and its bundle give the same verdict."""
 
-import os
-import subprocess
 from collections.abc import Callable
 from typing import NamedTuple
 from unittest.mock import patch
@@ -456,44 +454,11 @@ class TestRulesOnATopicBranch:
             team.run()
         return found[0]
 
-    def paste(self, team, steps, *, editor):
-        script = "\n".join(step for step in steps if step.startswith("  git "))
-        team.git("config", "user.name", "Ada")
-        team.git("config", "user.email", "ada@example.com")
-        environ = {"PATH": os.environ["PATH"], "GIT_EDITOR": editor}
-        pasted = subprocess.run(["sh", "-c", script], cwd=team.project.directory, env=environ, check=False)
-        return pasted.returncode
-
-    def test_refused_commit_loses_no_rule(self, project):
-        team = start_branch(project, pin_publisher)
-        project.write({"README": "Notes"})
-        project.commit()
-        lock_stranger(team)
-        project.write({POLICY: team.render_pins("old", STRANGER)})
-        answer, steps = self.read_verdict(team)
+    def test_no_printed_command_copies_the_rules(self, project):
+        """The TUI builds their branch, which `end_to_end/commit` tests."""
+        answer, steps = self.read_verdict(self.start(project))
         assert answer is Answer.MERGE_RULES_FIRST
-
-        assert self.paste(team, steps, editor="false") != 0
-        assert (project.directory / POLICY).read_text() == team.render_pins("old", STRANGER)
-        assert team.git("branch", "--show-current").strip() == "change"
-
-    @pytest.mark.parametrize("has_other_work", [False, True])
-    def test_printed_commands_lead_to_two_green_jobs(self, project, has_other_work):
-        team = self.start(project)
-        if has_other_work:
-            team.lock(".", STRANGER)
-        answer, steps = self.read_verdict(team)
-        assert answer is Answer.MERGE_RULES_FIRST
-
-        assert self.paste(team, steps, editor="echo Pin >") == 0
-        assert team.git("status", "--porcelain").strip() == ""
-        assert team.git("diff", "--name-only", MAIN).split() == [POLICY]
-        run_job(team, expected=0)
-
-        team.git("update-ref", MAIN, "HEAD")
-        team.git("checkout", "change")
-        team.git("merge", "--no-edit", MAIN)
-        run_job(team, expected=0)
+        assert not any("git " in step for step in steps)
 
     def test_rules_that_the_branch_does_not_need_can_be_committed_with_it(self, project):
         team = start_branch(project, pin_publisher)

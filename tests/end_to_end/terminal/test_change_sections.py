@@ -121,7 +121,7 @@ def test_fix_repairs_the_section_of_the_cursor_and_offers_everything(project: Pr
         await d.press("escape", "k")
         assert await preview(d, "f") == {"widget 1.1.0"}
         await d.press("y")
-        await d.until_shown("Ready to commit", "git add -u network/.terraform.lock.hcl && git commit")
+        await d.until_shown("Ready to commit", "To finish, press S")
 
     repository.open(scenario)
     assert project.read_lock("network") == repaired

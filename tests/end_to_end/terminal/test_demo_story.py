@@ -72,7 +72,7 @@ def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
         providers = [provider for review in iter_reviews(app.files) for provider in review.providers]
         assert (driver.provider.address.type, driver.state.pane) == ("template", Pane.DETAIL)
         assert not any(map(has_partly_compared_mirror, providers))
-        await expect(driver, "git add .lockwarden.hcl .lockwarden/approvals.hcl && git commit", "git add -u envs/dev")
+        await expect(driver, "S Commit", "The new rules must merge first")
         await driver.press("q")
         await driver.until(lambda: app.return_value is not None)
 

@@ -22,6 +22,7 @@ from msgspec.structs import replace
 
 from lockwarden.tui.render.git_commands import render_finish
 from lockwarden.tui.render.run_result import CommitStatement, state_commit_verdict
+from lockwarden.tui.state.commit_offer import CommitOffer
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.finish import Finish
 from lockwarden.tui.state.history import ApprovedHash, Write
@@ -119,11 +120,11 @@ def test_commands_commit_what_the_changed_roots_read_and_nothing_else(two_roots:
 def test_command_on_a_narrow_screen_has_the_same_words_or_is_not_shown() -> None:
     words = ["git add", "'a long name'", "network", "billing", "&&", "git commit"]
     overview = replace(OverviewBuilder().build(Files()), finish=Finish([words], (), is_solved=True))
-    _, *lines = (line.plain for line in render_finish(overview, 26))
+    _, *lines = (line.plain for line in render_finish(overview, CommitOffer(), 26))
     assert max(map(len, lines)) <= 26
     (command,) = "\n".join(lines).replace("\\\n", "").splitlines()
     assert shlex.split(command) == shlex.split(" ".join(words))
-    (line,) = render_finish(overview, 14)
+    (line,) = render_finish(overview, CommitOffer(), 14)
     assert "git add" not in line.plain
 
 
@@ -186,7 +187,7 @@ def test_header_counts_a_remaining_error_at_any_width(project: Project) -> None:
         await d.press("f")
         await d.until_shown("Write (y)")
         await d.press("y")
-        await d.until_shown("git commit")
+        await d.until_shown("To finish")
         assert "Change solved, 1 older problem" in d.lines[0]
 
     repository.open(scenario, size=(50, 24))

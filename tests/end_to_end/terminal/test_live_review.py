@@ -244,7 +244,7 @@ def test_pin_that_head_lacks_needs_its_own_commit(repository: LiveRepository) ->
     async def scenario(d: Driver) -> None:
         await pin_selected_key(d)
         assert (d.state.root, d.view.overview.verdict.is_ready) == (BILLING, False)
-        await d.until_shown(f"git add {POLICY} && git commit")
+        await d.until_shown("The new rules must merge first")
         assert (d.app.files.exit_code, await repository.list_rejected("HEAD")) == (0, {str(BILLING)})
         await d.pilot.resize_terminal(40, 24)
         await d.until(lambda: "All solved" in d.lines[0])
