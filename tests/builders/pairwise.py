@@ -11,29 +11,33 @@ def list_spare_cases(table: Sequence[pytest.Item], always: Mapping[str, Collecti
 
     `always` has the hostile values of a parameter. Every case with such a value stays.
     """
-    pairs = _list_pairs(table)
-    kept = {case for case in table if any(case.callspec.params[name] in values for name, values in always.items())}
+    values = _list_values(table)
+    pairs = {case: set(combinations(values[case], 2)) for case in table}
+    triples = {case: set(combinations(values[case], 3)) for case in table}
+    kept = {case for case in table if any(case.callspec.params[name] in hostile for name, hostile in always.items())}
     missing = set().union(*pairs.values()).difference(*(pairs[case] for case in kept))
+    seen_triples = set()
     while missing:
+        # New triples break a tie, or most cases would have each axis's first value.
         # `max` takes the first of equal cases, so every worker makes the same choice.
-        best = max(table, key=lambda case: len(pairs[case] & missing))
+        best = max(table, key=lambda case: (len(pairs[case] & missing), len(triples[case] - seen_triples)))
         kept.add(best)
         missing -= pairs[best]
+        seen_triples |= triples[best]
     return [case for case in table if case not in kept]
 
 
-def _list_pairs(table: Sequence[pytest.Item]) -> dict[pytest.Item, set[tuple]]:
+def _list_values(table: Sequence[pytest.Item]) -> dict[pytest.Item, list[tuple[int, int]]]:
     """Each `parametrize` is one axis. A value is known by its position, because it may be unhashable."""
     axes = [_split_names(marker.args[0]) for marker in table[0].iter_markers("parametrize")]
     if len(axes) < 3:
         raise pytest.UsageError(f"`pairwise` needs three uses of `parametrize`: {table[0].nodeid}")
 
     columns = [[[case.callspec.params[name] for name in axis] for case in table] for axis in axes]
-    pairs = {}
-    for row, case in enumerate(table):
-        values = [(axis, column.index(column[row])) for axis, column in enumerate(columns)]
-        pairs[case] = set(combinations(values, 2))
-    return pairs
+    return {
+        case: [(axis, column.index(column[row])) for axis, column in enumerate(columns)]
+        for row, case in enumerate(table)
+    }
 
 
 def _split_names(names: str | Sequence[str]) -> Sequence[str]:

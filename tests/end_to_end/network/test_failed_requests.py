@@ -115,8 +115,19 @@ def _skip_slow_work() -> Iterator[None]:
         yield
 
 
-@pytest.mark.parametrize("command", COMMANDS)
-@pytest.mark.parametrize("hazard", EXPECTED)
+def iter_cells() -> Iterator:
+    """CI fails each hazard's requests under each kind of command. The commands of one kind take turns.
+
+    They share their rules, and `test_write_gate.py` runs every cell without a failed request.
+    """
+    for turn, hazard in enumerate(EXPECTED):
+        for command, writer in COMMANDS.items():
+            same_kind = [name for name, other in COMMANDS.items() if other.kind == writer.kind]
+            is_in_ci = command == same_kind[turn % len(same_kind)] or hazard == "none"
+            yield pytest.param(hazard, command, marks=() if is_in_ci else pytest.mark.thorough)
+
+
+@pytest.mark.parametrize(("hazard", "command"), list(iter_cells()))
 def test_one_failed_request(project: Project, hazard: str, command: str) -> None:
     sweep = Sweep(project, hazard, command)
     healthy, broken = sweep.run(), []

@@ -41,10 +41,10 @@ class Roots:
         words = (arguments[0], *options, *arguments[1:], *(paths or self.selected))
         return self.project.lockwarden.run(*words, folder=self.project.directory)
 
-    def call(self, function) -> None:
+    def call(self, function):
         with patch.dict(os.environ, self.project.lockwarden.environment):
             paths = [self.project.directory / root for root in self.selected]
-            function(paths, api.Options(platforms=[LINUX], sources=self.sources))
+            return function(paths, api.Options(platforms=[LINUX], sources=self.sources))
 
     def open_tui(self):
         return self.project.build_setup(self.world, *self.selected, source=self.sources)
