@@ -1,5 +1,6 @@
 """Create a team's servers and repository, and adopt Lockwarden as docs/adopt.md describes."""
 
+import re
 import shutil
 import tempfile
 from collections.abc import Iterator
@@ -25,7 +26,7 @@ from simulation.team import Team
 
 VAULT = f"{PRIVATE_HOST}/corp/vault"
 _SAVED_ORIGIN = 'sources {\n  providers = ["*/*/*"]\n  with_origin = true\n}\n'
-_LOCK_FILES_REQUIRED = 'require {\n  providers = ["*/*/*"]\n  lock_file = true\n}\n'
+_LOCK_FILES_REQUIRED = re.compile(r"^ *lock_file *= true\n", re.MULTILINE)
 
 
 @contextmanager
@@ -101,8 +102,12 @@ def adopt(team: Team) -> None:
     if setup.policy != "no policy" and team.options:
         team.append(POLICY, _SAVED_ORIGIN)
         team.options = []
-    if setup.policy == "lock files required":
-        team.append(POLICY, _LOCK_FILES_REQUIRED)
+    if setup.policy != "no policy":
+        without_setting, count = _LOCK_FILES_REQUIRED.subn("", (team.top / POLICY).read_text())
+        assert count == 1, "every root has a lock file, so `lockwarden init` must require one"
+        # The other teams delete the setting, so that the warnings about a missing lock file are tested too.
+        if setup.policy != "lock files required":
+            team.write(POLICY, without_setting)
     if setup.policy == "nested policies":
         shutil.copy(team.top / POLICY, team.top / "prod")
     if setup.layout == "ignored clone":
