@@ -95,6 +95,9 @@ class ConflictsInMemory:
         review = self._review(parse_lock_file(after, path=conflict.path, second_reader=SECOND_READER))
         return ResolvedFile(resolution=resolution, after=after, review=review)
 
+    def settle(self, files):
+        return list(files)
+
     def save(self, resolved_file: ResolvedFile) -> None:
         assert resolved_file.after is not None
         self.disk.save(Path(self.disk.path), resolved_file.after, expected=resolved_file.resolution.conflict.data)

@@ -94,6 +94,11 @@ def render_conflict_summary(state: ConflictState, width: int, *, is_writing: boo
         if state.others:
             roots = summarize_roots(map(str, state.others), 3)
             rows += wrap_hanging(Content("  "), render_plain(f"The preview also covers {roots}"), width)
+        for edit in resolved.edits:
+            text = f"{edit.path} gets the constraints of the selected versions"
+            rows += wrap_hanging(Content("  "), render_plain(text), width)
+    for left in () if resolved is None else resolved.editor_conflicts:
+        rows += render_message(SEVERITIES[Severity.WARNING], left.describe(), width)
     return join_lines(*rows)
 
 

@@ -5,6 +5,7 @@ Imports are lazy so that reviews without a conflict start faster.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -59,6 +60,19 @@ class ConflictFilesOnDisk:
         from lockwarden.core.extras.conflicts.loading import resolve_lock_file
 
         return resolve_lock_file(conflict, reviews, choices, self._options, self._finder)
+
+    def settle(self, files: Sequence[ResolvedFile]) -> list[ResolvedFile]:
+        """Take back the edits of shared configuration files on which these lock files do not agree."""
+        from lockwarden.core.extras.conflicts.configuration_files import Objections, settle_shared_files
+        from lockwarden.core.extras.conflicts.loading import resolve_lock_file
+
+        def resolve_again(file: ResolvedFile, objections: Objections) -> ResolvedFile:
+            old = file.resolution
+            return resolve_lock_file(
+                old.conflict, old.reviews, old.choices, self._options, self._finder, objections=objections
+            )
+
+        return settle_shared_files(files, resolve_again)
 
     def save(self, resolved_file: ResolvedFile) -> None:
         """Write the resolved file, unless it changed on disk since it was read."""

@@ -175,6 +175,31 @@ class ResolvedProviderJson(Struct, frozen=True, kw_only=True):
         )
 
 
+class ConfigurationConflictJson(Struct, frozen=True, kw_only=True):
+    """A configuration file of the root that has a merge conflict."""
+
+    path: str
+    resolved: bool
+    """Whether the file is written together with the lock file. Otherwise it needs an editor."""
+    line: int | None = None
+    """The first conflict marker of a file that needs an editor."""
+    reason: str = ""
+    """Why the file needs an editor."""
+    difference: list[str] = []
+
+
+def _list_configuration_files(file: ResolvedFile) -> list[ConfigurationConflictJson]:
+    files = []
+    for edit in file.edits:
+        difference = _truncate_diff(list(map(format_diff_line, compute_diff(edit.before, edit.after))))
+        files.append(ConfigurationConflictJson(path=edit.path, resolved=True, difference=difference))
+    files += (
+        ConfigurationConflictJson(path=left.path, resolved=False, line=left.line, reason=left.reason)
+        for left in file.editor_conflicts
+    )
+    return files
+
+
 class ResolvedFileJson(Struct, frozen=True, kw_only=True):
     """One lock file."""
 
@@ -190,6 +215,7 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
     """Providers that are identical on all sides and are left unchanged."""
     difference: list[str]
     """The change as a unified diff without file headers. Line endings other than LF are escaped."""
+    configuration_files: list[ConfigurationConflictJson]
     problems: list[ProblemJson]
 
     @classmethod
@@ -219,6 +245,7 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
             ],
             alike=[str(provider.address) for provider in result.unchanged],
             difference=_truncate_diff(list(map(format_diff_line, lines))),
+            configuration_files=_list_configuration_files(resolved_file),
             problems=[ProblemJson.from_problem(problem) for problem in errors],
         )
 
@@ -236,6 +263,7 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
             providers=[],
             alike=[],
             difference=[],
+            configuration_files=[],
             problems=[ProblemJson.from_problem(problem) for problem in errors],
         )
 

@@ -4,22 +4,26 @@ While a file is unmerged, both sides come from Git's index, because a line-based
 the other's hashes. Entries that the user has already edited by hand come from the file instead.
 """
 
+import os
 from collections.abc import Mapping, Sequence
+from copy import copy
 from functools import partial
 from pathlib import Path
+from types import MappingProxyType
 
 from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import build_review, collect_audits
 from lockwarden.core.audit.release_scope.requested_platforms import add_policy_platforms
 from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.extras.conflicts.configuration_files import ConflictedConfiguration, Objections, save_edit
 from lockwarden.core.extras.conflicts.merge import MergeChoices
 from lockwarden.core.extras.conflicts.resolution import Resolution, ResolvedFile, resolve_conflict
 from lockwarden.core.review.evaluation.batch import BatchEvaluator, Evaluators
 from lockwarden.core.review.gate.content import permit_content
 from lockwarden.core.review.model.side_rules import RULES_DISAGREE
 from lockwarden.core.review.review import Review
-from lockwarden.core.terraform.configuration.requirements import NOTHING_REQUIRED
+from lockwarden.core.terraform.configuration.requirements import NOTHING_REQUIRED, ConfigurationRequirements
 from lockwarden.core.terraform.lockfile.conflict_markers import BrokenMarkersError
 from lockwarden.core.terraform.lockfile.conflict_sides import (
     ConflictedLockFile,
@@ -130,11 +134,54 @@ def resolve_lock_file(
     options: AuditOptions,
     finder: ContextFinder,
     evaluators: Evaluators = BatchEvaluator,
+    objections: Objections = MappingProxyType({}),
 ) -> ResolvedFile:
-    """Resolve an audited conflict using the user's version choices.
+    """Resolve an audited conflict using the user's version choices, with the version constraints that are in conflict.
 
+    Pass the results to `settle_shared_files` before a write.
     Raises InputError if no side locks a chosen version, and LockFileEditError if the result cannot be rendered.
     """
+    resolve = partial(_resolve_entries, conflict, reviews, choices, options, evaluators)
+    if finder.configurations is None:
+        return resolve(finder)
+    configuration = ConflictedConfiguration(conflict, finder, partial(_has_conflict, finder))
+    if not configuration.read(objections):
+        return replace(resolve(finder), editor_conflicts=tuple(configuration.left))
+
+    # 1. Select the versions as if the constraints in conflict did not exist.
+    deciding = configuration.read_without_lines()
+    selection = resolve_conflict(conflict, reviews, choices, required=deciding, evaluators=evaluators)
+
+    # 2. Take each winner's line.
+    edits, new_objections = configuration.plan_edits(selection)
+    if new_objections:
+        objections = {**objections, **new_objections}
+        return resolve_lock_file(conflict, reviews, choices, options, finder, evaluators, objections)
+
+    # 3. Record and check the constraints as they will be written.
+    checker = copy(finder.configurations)
+    checker.model = checker.model.with_contents({Path(os.path.realpath(edit.path)): edit.after for edit in edits})
+    resolved = resolve(replace(finder, configurations=checker), deciding)
+    written = () if resolved.after is None else tuple(edits)
+    return replace(resolved, edits=written, editor_conflicts=tuple(configuration.left))
+
+
+def _has_conflict(finder: ContextFinder, path: Path) -> bool:
+    try:
+        return find_conflict(path, finder.second_reader, repositories=finder.repositories) is not None
+    except LockFileError:
+        return False
+
+
+def _resolve_entries(
+    conflict: ConflictedLockFile,
+    reviews: Sequence[Review],
+    choices: MergeChoices,
+    options: AuditOptions,
+    evaluators: Evaluators,
+    finder: ContextFinder,
+    deciding: ConfigurationRequirements | None = None,
+) -> ResolvedFile:
     second_reader, checker = finder.second_reader, finder.configurations
     required = checker.model.read_for_lock_file(Path(conflict.path), conflict.client) if checker else NOTHING_REQUIRED
     # A Stack's header does not name `terraform init`, and OpenTofu's addresses would match none of its constraints.
@@ -142,7 +189,7 @@ def resolve_lock_file(
         conflict = replace(conflict, client=Client.TERRAFORM)
     format_path = partial(format_path_from, Path(conflict.path).parent)
     result = resolve_conflict(
-        conflict, reviews, choices, required=required, format_path=format_path, evaluators=evaluators
+        conflict, reviews, choices, required=required, deciding=deciding, format_path=format_path, evaluators=evaluators
     )
     if result.unresolved:
         return ResolvedFile(resolution=result, after=None, review=None)
@@ -182,4 +229,7 @@ def _review_result(
 def save_resolved(resolved_file: ResolvedFile) -> None:
     """Write the resolved file, unless it changed on disk since it was read. Raises the errors of `save`."""
     if resolved_file.after is not None:
+        # If the lock file then cannot be written, the next `resolve` finishes the job.
+        for edit in resolved_file.edits:
+            save_edit(edit)
         save_lock_file(Path(resolved_file.path), resolved_file.after, expected=resolved_file.resolution.conflict.data)

@@ -18,6 +18,7 @@ from lockwarden.core.extras.conflicts.merge import (
     restore_platforms,
     select_version,
 )
+from lockwarden.core.extras.conflicts.version_lines import EditorConflict, LineEdit
 from lockwarden.core.review.changes.precedents import Precedents
 from lockwarden.core.review.evaluation.batch import BatchEvaluator, Evaluators
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
@@ -81,10 +82,16 @@ def resolve_conflict(
     choices: MergeChoices,
     *,
     required: ConfigurationRequirements = NOTHING_REQUIRED,
+    deciding: ConfigurationRequirements | None = None,
     format_path: Callable[[str], str] = str,
     evaluators: Evaluators = BatchEvaluator,
 ) -> Resolution:
-    """Resolve a conflict from the reviews of its sides. Raises InputError as `select_version` does."""
+    """Resolve a conflict from the reviews of its sides. Raises InputError as `select_version` does.
+
+    `deciding` is `required` without the constraints that `resolve` has merged itself. They follow from the selected
+    version, so they must not count as the user's choice of it.
+    """
+    deciding = deciding or required
     by_address: defaultdict[ProviderAddress, list[tuple[int, Candidate]]] = defaultdict(list)
     for number, (side, review) in enumerate(zip(conflict.sides, reviews, strict=True)):
         for provider in review.providers:
@@ -103,7 +110,7 @@ def resolve_conflict(
             continue
         # A Stack ignores a component's ceiling only if every side has passed it. One side may have just added it.
         lowest = min(candidate.entry.version for candidate in candidates)
-        allows = partial(may_allow, required, conflict.client, address, locked=lowest)
+        allows = partial(may_allow, deciding, conflict.client, address, locked=lowest)
         select = partial(select_version, candidates, choices, base=base.version if base else None)
         version, reason = select(allows=allows)
         constraints = required.get_constraints(address)
@@ -141,7 +148,7 @@ def resolve_conflict(
             refusal = Refusal(unknown.describe(format_path), "correct the configuration first, or " + take)
             resolved = _leave_undecided(resolved, refusal)
         # `resolve` downloads no module, so it cannot tell whether an installed one is outdated.
-        without_copies = omit_floating_copies(required)
+        without_copies = omit_floating_copies(deciding)
         preferred, _ = select(allows=partial(may_allow, without_copies, conflict.client, address, locked=lowest))
         if preferred > version and (copy := find_excluding_copy(required, conflict.client, address, preferred)):
             take = Hint(f"repeat this command with `--take {address}={version}`", Action.TAKE_SIDE)
@@ -210,6 +217,9 @@ class ResolvedFile(Struct, frozen=True, kw_only=True):
     """The resolved content, or None if any provider is unresolved."""
     review: Review | None
     """Review of the resolved file, reusing the audits of the sides."""
+    edits: tuple[LineEdit, ...] = ()
+    """The configuration files that are written together with `after`."""
+    editor_conflicts: tuple[EditorConflict, ...] = ()
 
     @property
     def path(self) -> str:

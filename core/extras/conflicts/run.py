@@ -16,6 +16,7 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.commands.check.check_run import StepRunner
 from lockwarden.core.extras.conflicts.auditing import audit_sides
+from lockwarden.core.extras.conflicts.configuration_files import Objections, settle_shared_files
 from lockwarden.core.extras.conflicts.loading import (
     find_conflict,
     load_conflict_sides,
@@ -118,8 +119,19 @@ def resolve_conflicts(
                 file.resolution = resolve_lock_file(file.conflict, sides, choices, options, finder, evaluators)
             except (LockFileEditError, LockFileError) as error:
                 file.problems = (_convert_error(error),)
-            observer.on_merged(file)
             file.roots = finder.get_model().list_users([file.path])
+
+        # 4. The roots that share a configuration file must agree on its lines.
+        def resolve_again(file: ResolvedFile, objections: Objections) -> ResolvedFile:
+            conflict, sides = file.resolution.conflict, file.resolution.reviews
+            return resolve_lock_file(conflict, sides, choices, options, finder, evaluators, objections)
+
+        resolved = [file.resolution for file in files if file.resolution is not None]
+        settled = {file.path: file for file in settle_shared_files(resolved, resolve_again)}
+        for file in files:
+            if file.conflict is not None:
+                file.resolution = settled.get(file.conflict.path)
+                observer.on_merged(file)
     return files, result, runtime
 
 

@@ -43,6 +43,13 @@ def render_resolution_text(resolved_file: ResolvedFile, options: RepeatedOptions
         yield "Diff"
         for line in compute_diff(result.conflict.data, resolved_file.after):
             yield f"  {format_diff_line(line)}"
+    for edit in resolved_file.edits:
+        yield ""
+        yield f"Diff of {edit.path}"
+        yield from (f"  {format_diff_line(line)}" for line in compute_diff(edit.before, edit.after))
+    for conflict in resolved_file.editor_conflicts:
+        yield ""
+        yield conflict.describe()
 
 
 def convert_to_result(resolved_file: ResolvedFile) -> FileResult:

@@ -108,13 +108,13 @@ def find_version_spans(data: bytes, name: str, literal: VersionLiteral) -> tuple
     The same text may be in a comment, or belong to another provider. So each occurrence is replaced on trial, and the
     parser shows whether that changed the constraint. There are several spans only if one line repeats the constraint.
     """
-    expected = _list_version_literals(data, name).count(literal)
+    expected = list_version_literals(data, name).count(literal)
     line_start = len(data) - len(data.split(b"\n", literal.line - 1)[-1])
     occurrences = re.compile(re.escape(f'"{literal.value}"'.encode())).finditer(data, line_start)
     spans = []
     for match in islice(occurrences, _MAX_OCCURRENCES):
         trial = data[: match.start()] + f'"{_PROBE}"'.encode() + data[match.end() :]
-        after = _list_version_literals(trial, name)
+        after = list_version_literals(trial, name)
         if literal._replace(value=_PROBE) in after and after.count(literal) == expected - 1:
             spans.append(match.span())
             if len(spans) == expected:
@@ -127,7 +127,7 @@ def is_template(name: str) -> bool:
     return not is_configuration(name) and not name.endswith(STACK_SUFFIXES)
 
 
-def _list_version_literals(data: bytes, name: str) -> list[VersionLiteral]:
+def list_version_literals(data: bytes, name: str) -> list[VersionLiteral]:
     if is_template(name):
         return [literal for body in iter_template_bodies(data, name) for literal in _iter_version_literals(body)]
     try:

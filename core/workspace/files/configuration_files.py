@@ -173,3 +173,17 @@ class DirectoryFiles:
         if data is None:
             raise UnreadableProblem("not a regular file")
         return self._budget.count_bytes(data)
+
+
+class EditedFiles(DirectoryFiles):
+    """The files on disk, as they will be after an edit that is not written yet."""
+
+    def __init__(
+        self, contents: Mapping[Path, bytes], within: Path, limits: ConfigurationLimits, is_ignored: IgnoreTest
+    ) -> None:
+        """`contents` has the edited files by their real paths."""
+        super().__init__(within, limits, is_ignored)
+        self._contents = contents
+
+    def read(self, path: Path) -> bytes | None:
+        return self._contents.get(self.resolve(path)) or super().read(path)
