@@ -25,6 +25,7 @@ from lockwarden.core.extras.organisation.reports.json_report import Organisation
 from lockwarden.core.reports.filled_mirror import MirrorJson
 from lockwarden.core.reports.json.explanation import ExplanationJson
 from lockwarden.core.reports.json.keys import KeysJson
+from lockwarden.core.reports.json.provenance import WhyJson
 from lockwarden.core.reports.json.provider_diff import ProviderDiffJson
 from lockwarden.core.reports.json.provider_list import ProviderListJson
 from lockwarden.core.reports.json.report import ReportJson
@@ -43,6 +44,7 @@ ROOTS: Final[dict[str, type[Struct]]] = {
     "organisation.schema.json": OrganisationJson,
     "report.schema.json": ReportJson,
     "resolution.schema.json": ResolutionJson,
+    "why.schema.json": WhyJson,
 }
 _DIALECT: Final = "https://json-schema.org/draft/2020-12/schema"
 _SIMPLE: Final[dict[type[types.Type], str]] = {

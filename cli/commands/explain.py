@@ -8,6 +8,7 @@ from lockwarden.core.reports.catalog.examples import EXAMPLES
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.hash_queries import reject_hash
 from lockwarden.core.values.text.shell_words import quote_word
 
 
@@ -38,6 +39,7 @@ def run_explain(name: str | None) -> int:
 
 def _parse_code(name: str) -> ProblemCode:
     """Accept a bare code, or one pasted from a report such as `error[disowned]:`."""
+    reject_hash(name, "a problem code")
     normalized = name.rpartition("[")[2].rstrip("]:").lower().replace("_", "-")
     try:
         return ProblemCode(normalized)

@@ -13,5 +13,8 @@ def without_other_roots(review: Review) -> Review:
 
 
 class EmptyRepository:
+    def find_adding_commit(self, *_):
+        return None
+
     def read_evidence(self, reviews, *_):
         return list(map(without_other_roots, reviews))

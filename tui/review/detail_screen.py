@@ -1,8 +1,10 @@
 """The full-screen details of the selected hash, provider or lock file."""
 
+import asyncio
 from collections.abc import Iterator, Sequence
 from enum import Enum, auto
 from functools import partial
+from pathlib import Path
 from typing import ClassVar, Final, Protocol
 
 from msgspec.structs import replace
@@ -13,10 +15,14 @@ from textual.containers import VerticalScroll
 from textual.content import Content
 
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
+from lockwarden.core.reports.model.provenance import Answer
 from lockwarden.core.review.model.decisions import HashKey
+from lockwarden.core.review.model.hash_commits import HashCommit
 from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import Hash, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.drift import render_file_drift
 from lockwarden.tui.render.explanation import Situation, render_concern
@@ -26,6 +32,7 @@ from lockwarden.tui.render.reasons import collect_configuration_notes, collect_f
 from lockwarden.tui.render.root_names import name_root
 from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.review.detail_render import render_hash_detail, render_provider_detail
+from lockwarden.tui.review.provenance import build_answer, format_answer, render_answer
 from lockwarden.tui.review.steps import Step, choose_steps
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import bind_help
@@ -40,7 +47,7 @@ from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import ProseView
 
-_HASH_ACTIONS: Final = frozenset({"decide", "copy", "record"})
+_HASH_ACTIONS: Final = frozenset({"decide", "copy", "copy_summary", "record"})
 _FORWARDED_KEYS: Final = (
     *("accept", "approve package", "base", "fetch modules", "fix", "key tab", "pin", "rerun"),
     *("resolve", "restore", "sources", "versions", "with origin", "write"),
@@ -100,6 +107,7 @@ class DetailScreen(BaseScreen):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("space", "decide", "Keep or drop", id="review.decide", tooltip="Keep, add or drop this hash"),
         Binding("y", "copy", "Copy", id="review.copy", tooltip="Copy the full hash to the clipboard"),
+        Binding("Y", "copy_summary", "Copy summary", id="detail.copy_summary", tooltip="Copy why this hash is locked"),
         Binding("R", "record", "Approve", id="review.record", tooltip="Record an approval for this hash"),
         Binding(
             "o",
@@ -124,6 +132,8 @@ class DetailScreen(BaseScreen):
         self._topic = topic
         self._rereleases: dict[HashKey, tuple[ProviderReview, tuple[Rerelease, ...]]] = {}
         """Cache lookup results per hash, with the provider review they were computed for."""
+        self._commits: dict[tuple[Path, HashKey], HashCommit | None] = {}
+        """By lock file and hash. None until the lookup has found the commit that added the hash."""
         for name in _FORWARDED_KEYS:
             self.offer_key(name, partial(review.perform, get_binding(name).action), show=False)
 
@@ -146,6 +156,38 @@ class DetailScreen(BaseScreen):
         self.query_one(ProseView).show(self._render_body)
         self.refresh_bindings()
         self._start_cache_lookup()
+        self._start_commit_lookup()
+
+    def _get_selected_row(self) -> HashRow | None:
+        screen = self._review_screen
+        if self._shows_provider or screen.view.provider is None:
+            return None
+        return state.get_selected_row(screen.state, screen.review)
+
+    def _start_commit_lookup(self) -> None:
+        """The check has looked up only the commits of the bad hashes."""
+        view, row = self._review_screen.view, self._get_selected_row()
+        if view.provider is None or row is None or not row.locked:
+            return
+        key = view.files.current, HashKey.from_hash(view.provider.address, row.hash)
+        if key not in self._commits:
+            self._commits[key] = None
+            self._find_commit(key, view.provider.address, row.hash)
+
+    @work(group="commit", exit_on_error=False)
+    async def _find_commit(self, key: tuple[Path, HashKey], address: ProviderAddress, hash_: Hash) -> None:
+        repository = self.lockwarden.setup.repository
+        self._commits[key] = await asyncio.to_thread(repository.find_adding_commit, key[0], address, hash_)
+        if self._commits[key] is not None and self.is_on_stack:
+            self.query_one(ProseView).show(self._render_body)
+
+    def _build_answer(self) -> Answer | None:
+        screen, row = self._review_screen, self._get_selected_row()
+        view = screen.view
+        if view.provider is None or row is None:
+            return None
+        found = self._commits.get((view.files.current, HashKey.from_hash(view.provider.address, row.hash)))
+        return build_answer(view, row, screen.review.get_hash_commit(view.provider, row.hash) or found)
 
     def _start_cache_lookup(self) -> None:
         """Search the cache for an earlier package that matches the selected blocking hash."""
@@ -191,10 +233,11 @@ class DetailScreen(BaseScreen):
         row = add_mirror_download(row, provider, screen.view.files)
         decision = screen.review.get_decision(provider, row)
         _, rereleases = self._rereleases.get(HashKey.from_hash(provider.address, row.hash), (None, ()))
-        commit = screen.review.get_hash_commit(provider, row.hash)
-        return render_hash_detail(
-            provider, row, decision, width, review_context=screen.review.context, rereleases=rereleases, commit=commit
-        )
+        answer = self._build_answer()
+        summary = () if answer is None else render_answer(answer, width)
+        context = screen.review.context
+        details = render_hash_detail(provider, row, decision, width, review_context=context, rereleases=rereleases)
+        return join_lines(*summary, details)
 
     def _list_steps(self) -> list[Step]:
         review = self._review_screen
@@ -236,6 +279,9 @@ class DetailScreen(BaseScreen):
         name = action.partition("(")[0]
         if name in _HASH_ACTIONS and self._shows_provider:
             return _NO_HASH_MESSAGE
+        if name == "copy_summary":
+            row = self._get_selected_row()
+            return "" if row is not None and row.locked else "this hash is not in the lock file"
         return (
             self._review_screen.explain_disabled(action)
             if name in _HASH_ACTIONS | {"undo", "finding", "browse"}
@@ -265,6 +311,10 @@ class DetailScreen(BaseScreen):
 
     def action_copy(self) -> None:
         self._review_screen.action_copy()
+
+    def action_copy_summary(self) -> None:
+        if (answer := self._build_answer()) is not None:
+            self.lockwarden.launcher.copy(format_answer(answer), name="the summary")
 
     def action_finding(self, step: int) -> None:
         screen = self._review_screen

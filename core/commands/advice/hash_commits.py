@@ -1,10 +1,12 @@
-"""Tell each review which commits added its bad hashes."""
+"""Find the commits that added hashes, and tell each review about those of its bad ones."""
 
 import os
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
+from itertools import chain
 from pathlib import Path
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -18,33 +20,51 @@ from lockwarden.core.workspace.git.repository import Repository
 from lockwarden.core.workspace.hash_history import LockedHashAt, find_hash_commits
 
 
+class LockedHash(NamedTuple):
+    path: str
+    """The lock file."""
+    address: ProviderAddress
+    hash: Hash
+
+
 def add_hash_commits(files: Sequence[FileResult], finder: ContextFinder) -> tuple[FileResult, ...]:
+    """Blocks."""
+    bad_hashes = [[] if file.review is None else list(_iter_bad_hashes(file.review)) for file in files]
+    found = find_adding_commits(chain.from_iterable(bad_hashes), finder)
+    return tuple(
+        _attach(file, {(item.address, item.hash): found[item] for item in items if item in found})
+        for file, items in zip(files, bad_hashes, strict=True)
+    )
+
+
+def find_adding_commits(hashes: Iterable[LockedHash], finder: ContextFinder) -> dict[LockedHash, HashCommit]:
     """No verdict depends on the commits, so they are left out if Git fails. Blocks."""
+    by_path: defaultdict[str, list[LockedHash]] = defaultdict(list)
+    for item in hashes:
+        by_path[item.path].append(item)
+
     repositories: dict[Path, Repository] = {}
-    wanted: defaultdict[Path, list[tuple[int, LockedHashAt]]] = defaultdict(list)
-    for index, file in enumerate(files):
-        if file.review is None or not (bad := list(_iter_bad_hashes(file.review))):
-            continue
+    wanted: defaultdict[Path, dict[LockedHash, LockedHashAt]] = defaultdict(dict)
+    for name, items in by_path.items():
         # The history of a symlink's content is at its target, which may be in another repository.
-        path = Path(os.path.realpath(file.review.lock_file.path))
+        path = Path(os.path.realpath(name))
         with suppress(GitError, ToolError):
             if (repository := finder.repositories.find(path)) and (git_path := repository.to_git_path(path)):
                 repositories[repository.root] = repository
-                wanted[repository.root] += ((index, LockedHashAt(git_path, *item)) for item in bad)
+                wanted[repository.root] |= {item: LockedHashAt(git_path, item.address, item.hash) for item in items}
 
-    commits: defaultdict[int, dict[tuple[ProviderAddress, Hash], HashCommit]] = defaultdict(dict)
-    for root, items in wanted.items():
+    commits = {}
+    for root, located in wanted.items():
         with suppress(GitError, ToolError):
-            found = find_hash_commits(repositories[root].git, {item for _, item in items})
-            for index, item in items:
-                if item in found:
-                    commits[index][item.address, item.hash] = found[item]
-    return tuple(_attach(file, commits[index]) for index, file in enumerate(files))
+            found = find_hash_commits(repositories[root].git, set(located.values()))
+            commits |= {item: found[location] for item, location in located.items() if location in found}
+    return commits
 
 
-def _iter_bad_hashes(review: Review) -> Iterator[tuple[ProviderAddress, Hash]]:
+def _iter_bad_hashes(review: Review) -> Iterator[LockedHash]:
     for provider in review.providers:
-        yield from ((provider.address, row.hash) for row in provider.rows if row.locked and row.is_bad)
+        rows = (row for row in provider.rows if row.locked and row.is_bad)
+        yield from (LockedHash(review.lock_file.path, provider.address, row.hash) for row in rows)
 
 
 def _attach(file: FileResult, commits: dict[tuple[ProviderAddress, Hash], HashCommit]) -> FileResult:

@@ -28,8 +28,10 @@ from lockwarden.core.commands.loading.state import (
     open_change,
 )
 from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.review.runs.one_release import drop_other_providers
 from lockwarden.core.review.runs.skipped_entries import skip_inherited_entries
 from lockwarden.core.system.shared_reads import SharedReads
+from lockwarden.core.values import Hash
 from lockwarden.core.workspace.discovery.lock_files import LoadedFiles, LoadedLockFile
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 
@@ -83,6 +85,8 @@ def _run_steps(plan: CheckPlan, run: CheckRun, *, skipped_copies: frozenset[tupl
 
     # 4. Compare each lock file with its configuration, and look for roots that have none.
     result = _add_configurations(result, audit.compare_configurations())
+    if options.only_hash is not None:
+        result = replace(result, files=tuple(_drop_other_providers(file, options.only_hash) for file in result.files))
 
     # 5. Resolve the module sources and compare them with the module locks.
     if modules is not None:
@@ -199,6 +203,13 @@ def _add_configurations(result: RunResult, state: LoadedState) -> RunResult:
         return result
     skipped_roots = len(state.affected.skipped)
     return replace(result, skipped_roots=skipped_roots, is_partial=skipped_roots > 0)
+
+
+def _drop_other_providers(file: FileResult, hash_: Hash) -> FileResult:
+    if file.review is None:
+        return file
+    context = drop_other_providers(file.review.context, file.review.lock_file, hash_)
+    return replace(file, review=replace(file.review, context=context))
 
 
 def _apply_context(state: LoadedState, file: FileResult, loaded: LoadedLockFile) -> FileResult:

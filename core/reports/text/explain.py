@@ -4,6 +4,8 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.authentication.evidence.source_answers import format_source
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_summaries import summarize_entry
@@ -18,6 +20,7 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 from lockwarden.core.review.signers.trusted_keys import get_key_standing
+from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.trust.policy.in_house import list_requirements
 from lockwarden.core.trust.policy.require_settings import describe_settings
 from lockwarden.core.values import ProviderAddress, Severity
@@ -127,8 +130,14 @@ def _describe_keys(review: Review, provider: ProviderReview) -> Iterator[str]:
 
 def _describe_hashes(review: Review, provider: ProviderReview) -> Iterator[str]:
     for row in provider.rows:
-        yield f"{format_hash_row(row)}, {format_decision(review.get_decision(provider, row), row)}"
-        yield from (f"  {line}" for line in format_reasons(row.reasons))
+        if row.verdict.is_finding and row.is_accepted:
+            yield format_hash_row(row)
+            # The approval has settled these, so they are no longer faults.
+            reasons = [replace(item, tone=Tone.NOTE) if item.tone is Tone.AGAINST else item for item in row.reasons]
+        else:
+            yield f"{format_hash_row(row)}, {format_decision(review.get_decision(provider, row), row)}"
+            reasons = list(row.reasons)
+        yield from (f"  {line}" for line in format_reasons(reasons))
 
 
 def _describe_problems(review: Review, provider: ProviderReview) -> Iterator[str]:

@@ -53,6 +53,8 @@ class Line(Struct, frozen=True):
     styles: tuple[Style, ...] = ()
     indent: int = 0
     wrap: bool = True
+    hanging: int = 0
+    """The indentation of the continuation lines, if it is not the usual one."""
 
     @classmethod
     def from_plain(cls, line: str, indent: int = 0) -> Self:
@@ -132,7 +134,7 @@ def _render_line(line: Line, width: LineWidth | None, *, colours: bool) -> str:
     end = line.indent + len(label)
     if line.wrap and width is not None and width.cells(text) > width.width:
         hanging = end + 1 if 0 < len(label) <= len("= note:") else line.indent + 2
-        text = escape_ci_commands("\n".join(_wrap(text[:end], text[end:], hanging, width)))
+        text = escape_ci_commands("\n".join(_wrap(text[:end], text[end:], line.hanging or hanging, width)))
     return text[: line.indent] + _apply_styles(label, line.styles) + text[end:] if colours else text
 
 

@@ -103,7 +103,7 @@ def test_policy_edit_is_marked_in_the_policy(project: Project) -> None:
 def test_self_approval_is_marked_in_the_approvals(two_roots: Team) -> None:
     two_roots.merge({POLICY: "approvals {\n  from_change = true\n}\n"})
     two_roots.project.write({APPROVALS: render_approval(two_roots, version="1.1.0")})
-    assert locate(two_roots, f"--base={MAIN}") == {("approvals-changed", APPROVALS)}
+    assert locate(two_roots, f"--base={MAIN}") == {("approval-added", APPROVALS), ("approvals-changed", APPROVALS)}
 
 
 @pytest.mark.parametrize(

@@ -18,6 +18,8 @@ def test_details_follow_the_last_row(project: Project, size: tuple[int, int], sh
         await d.settle()
         await d.press("i", "enter")
         await d.settle()
+        await d.press("G", "space")  # Lists the identical packages.
+        await d.settle()
         packages, details = d.screen.query_one(PackageList), d.screen.query_one("#mirror-detail")
         assert packages.size.height <= packages.option_count
         assert (packages.size.height == packages.option_count) is shows_all

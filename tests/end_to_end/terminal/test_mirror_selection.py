@@ -79,7 +79,9 @@ def test_unselected_rare_platforms_are_not_called_locked(compared_mirror):
     async def scenario(d):
         await compare_whole_mirror(d, compared_mirror)
         assert "every selected package is locked already" in d.prose.lower()
-        await d.press("g", "space")
+        await d.press("g", "space")  # Lists the identical packages.
+        assert list_selected(d) == COMMON
+        await d.press("space")
         assert len(list_selected(d) - COMMON) == 1
 
     open_review(compared_mirror, scenario)

@@ -59,7 +59,7 @@ def test_short_help_names_only_options_that_exist() -> None:
 
 def test_main_help_is_short_and_starts_with_check(tmp_path: Path) -> None:
     _, stdout, _ = run("--help", tmp_path)
-    assert len(stdout.splitlines()) <= 75
+    assert len(stdout.splitlines()) <= 76
     assert min(lockwarden.commands, key=lambda name: stdout.index(f"\n  {name}  ")) == "check"
 
 
