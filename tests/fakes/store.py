@@ -11,7 +11,7 @@ from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.trust.approvals.model import NO_APPROVALS, Approvals
 from lockwarden.core.trust.approvals.read import read_approvals
-from lockwarden.core.trust.policy.model import NO_POLICY, Policy
+from lockwarden.core.trust.policy.model import NO_POLICY, KeyExport, Policy
 from lockwarden.core.trust.policy.read import read_policy
 from lockwarden.core.values.errors import LockwardenError, UnknownRevisionError
 from lockwarden.core.values.problem import Problem
@@ -75,6 +75,15 @@ class MemoryStore:
         self._raise_if_failing()
         assert path not in self.new_files
         self.new_files[path] = data
+
+    def read_public_keys(self, path: Path) -> dict[str, bytes]:
+        raise LockwardenError(f"cannot read {path}: this store has no key files")
+
+    def prepare_key_export(self, lock_file: LockFile, keys: object, fingerprint: str, *, policy: Policy) -> KeyExport:
+        raise LockwardenError("this store has no key files")
+
+    def save_key_export(self, export: KeyExport) -> None:
+        self.save_new(export.path, export.after)
 
     def get_identity(self, lock_file: LockFile) -> str:
         return self.who

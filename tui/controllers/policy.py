@@ -26,18 +26,22 @@ from lockwarden.core.review.signers.trusted_keys import build_trust_warning
 from lockwarden.core.review.verdicts.reasons import Tone, format_fingerprint
 from lockwarden.core.trust.approvals.append import append_approval
 from lockwarden.core.trust.policy.edit import with_denial, with_mirror
-from lockwarden.core.trust.policy.model import Policy
+from lockwarden.core.trust.policy.model import KeyExport, Policy
+from lockwarden.core.trust.policy.pin_comments import PinComment
+from lockwarden.core.trust.policy.policy_signatures import can_supply_key, list_missing_keys
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
 from lockwarden.core.values.text.amounts import summarize_names
 from lockwarden.core.values.urls.tokens import hide_url_tokens
+from lockwarden.tui.controllers.key_files import load_signing_key
 from lockwarden.tui.controllers.policy_edits import propose_denial, propose_pin, propose_unpinning
 from lockwarden.tui.render.hints import expand_keys
-from lockwarden.tui.render.prose import format_sentence, render_message
+from lockwarden.tui.render.prose import format_sentence, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.styles import TONES
+from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen, render_hashes
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.file_diff import FileDiffScreen
@@ -53,6 +57,8 @@ from lockwarden.tui.screens.file_edits import (
     name_edits,
 )
 from lockwarden.tui.screens.patterns import PatternsScreen
+from lockwarden.tui.screens.pin import PinScreen
+from lockwarden.tui.screens.pin_fields import PinForm
 from lockwarden.tui.screens.reason import ReasonScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
@@ -70,6 +76,7 @@ class PolicyController:
 
     def __init__(self, host: App[int], app: ReviewApp) -> None:
         self._host, self._app = host, app
+        self._pin_forms: dict[str, PinForm] = {}
 
     @property
     def _store(self) -> ContextStore:
@@ -90,18 +97,54 @@ class PolicyController:
         policies = dict.fromkeys(review.context.policy for review in users)
         warning = next(filter(None, (build_trust_warning(policy, use) for policy in policies)), "")
 
+        form = self.get_pin_form(use.key.fingerprint)
+
         def on_dismiss(patterns: tuple[ProviderPattern, ...] | None) -> None:
             if patterns:
                 reviews = [review for review in users if _locks_any(review, patterns)] or users
-                self.pin_key(use.key, patterns, reviews, warning=warning)
+                self.pin_key(use.key, patterns, reviews, warning=warning, reason=form.reason)
 
         title = f"Pin key {format_fingerprint(use.key.fingerprint)} for which providers?"
         if comparison is not None:
             title = "If the publisher confirms the fingerprint, pin it for which providers?"
         addresses = tuple(signed or offered)
         unselected = [address for address in addresses if only not in {None, address}]
-        dialog = PatternsScreen(title, addresses, warning=warning, unselected=unselected, evidence=comparison)
+        dialog = PinScreen(title, addresses, use, form, warning=warning, unselected=unselected, evidence=comparison)
         self._host.push_screen(dialog, on_dismiss)
+
+    def trust_missing_key(self, address: ProviderAddress, version: Version) -> None:
+        """Prompt for the key that the registry lacks. Then preview its export together with its pin."""
+        reviews = self._select_reviews(
+            lambda provider: (provider.address, provider.entry.version) == (address, version)
+        )
+        audit = reviews[0].get_provider(address).audit if reviews else None
+        if audit is None or not can_supply_key(audit):
+            self._app.show_message("`init` rejects this release, so only its registry can add the key")
+            return
+        form = self.get_pin_form(str(address))
+
+        def on_dismiss(patterns: tuple[ProviderPattern, ...] | None) -> None:
+            if patterns and form.supplied is not None:
+                use, keys = form.supplied
+                warning = next(filter(None, (build_trust_warning(item.context.policy, use) for item in reviews)), "")
+                self.pin_key(use.key, patterns, reviews, warning=warning, reason=form.reason, public_keys=keys)
+
+        issuers = ", ".join(map(format_fingerprint, list_missing_keys(audit.origin)))
+        text = (
+            f"The registry has no key for {format_provider_name(address)}, so `init` verifies no signature. "
+            f"Version {version} names the key {issuers}. Get that key from the publisher."
+        )
+        dialog = PinScreen(
+            "Pin the publisher's key from a file for which providers?",
+            (address,),
+            partial(load_signing_key, self._store, reviews[0], audit),
+            form,
+            evidence=lambda width: (*wrap_hanging(Content(""), render_plain(text), width), Content("")),
+        )
+        self._host.push_screen(dialog, on_dismiss)
+
+    def get_pin_form(self, subject: str) -> PinForm:
+        return self._pin_forms.setdefault(subject, PinForm())
 
     def pin_key(
         self,
@@ -110,24 +153,43 @@ class PolicyController:
         reviews: Sequence[Review],
         *,
         warning: str = "",
+        reason: str = "",
+        public_keys: Mapping[str, bytes] | None = None,
         on_written: Callable[[], object] | None = None,
     ) -> None:
-        """Preview the pin, and write it to the policy of each review."""
+        """Preview the pin, and write it to the policy of each review. The key is exported from `public_keys`."""
         files = self._app.files
         self._app.show(replace(files, own_pins=files.own_pins | {key.fingerprint}))
         rule = "Keys that are already pinned stay pinned. Any other key is rejected for these providers"
         notes = [format_sentence(note) for note in (warning, rule) if note]
 
+        def prepare_exports() -> dict[Path, KeyExport]:
+            if public_keys is None:
+                return {}
+            return {
+                path: self._store.prepare_key_export(
+                    own[0].lock_file, public_keys, key.fingerprint, policy=own[0].context.rules.editable_policy
+                )
+                for path, own in group_by_path(self._reread(reviews), self._get_policy_path).items()
+            }
+
         def propose(needs: Mapping[Path, Sequence[PinNeeds]]) -> Proposal:
+            comment = None
+            if reason.strip():
+                author, today = self._store.get_identity(reviews[0].lock_file), self._app.setup.now().date()
+                comment = PinComment(fingerprint=key.fingerprint, reason=reason, author=author, pinned_on=today)
             # The pin applies to every root of an edited policy, not only to those that led to it.
             by_policy = group_by_path(iter_reviews(self._app.files), self._get_policy_path)
             edited = group_by_path(reviews, self._get_policy_path)
             governed = [review for path, own in edited.items() for review in by_policy.get(path, own)]
-            return propose_pin(self._store, governed, key, patterns, notes, needs)._replace(on_written=on_written)
+            proposal = propose_pin(
+                self._store, governed, key, patterns, notes, needs, comment=comment, exports=prepare_exports()
+            )
+            return proposal._replace(on_written=on_written)
 
         async def survey_and_preview() -> None:
             try:
-                needs = await self._survey_pin(key, patterns, reviews)
+                needs = await self._survey_pin(key, patterns, reviews, await asyncio.to_thread(prepare_exports))
             except LockwardenError as error:
                 self._host.push_screen(build_error_dialog("Nothing was written", error))
                 return
@@ -136,7 +198,11 @@ class PolicyController:
         run_in_worker(self._host, survey_and_preview, group="look")
 
     async def _survey_pin(
-        self, key: KeySeen, patterns: Sequence[ProviderPattern], reviews: Sequence[Review]
+        self,
+        key: KeySeen,
+        patterns: Sequence[ProviderPattern],
+        reviews: Sequence[Review],
+        exports: Mapping[Path, KeyExport],
     ) -> dict[Path, list[PinNeeds]]:
         """Return what `lockwarden pin` would add for each of the selected providers, by policy."""
         survey, sources = self._app.setup.survey_pin, self._app.files.session.sources
@@ -150,7 +216,10 @@ class PolicyController:
             named = (ProviderAddress.parse(str(item)) for item in patterns if item.type != WILDCARD)
             addresses = dict.fromkeys((*locked, *named))
             selected = [address for address in addresses if any(pattern.matches(address) for pattern in patterns)]
-            needs[path] = [await survey(address, key.fingerprint, lock_files, sources) for address in selected]
+            key_file = exports[path].key_file if exports else None
+            needs[path] = [
+                await survey(address, key.fingerprint, lock_files, sources, key_file) for address in selected
+            ]
         return needs
 
     def _get_policy_path(self, review: Review) -> Path:

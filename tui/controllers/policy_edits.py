@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
+from types import MappingProxyType
 from typing import Final
 
 from msgspec.structs import replace
@@ -14,15 +15,17 @@ from lockwarden.core.review.editing.policy_effects import AffectedEntry, find_ne
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.pin_plans import MergeAdvice, PinNeeds
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
+from lockwarden.core.trust.policy.amend_pin import amend_pins
 from lockwarden.core.trust.policy.edit import add_pin, parse_generated_policy
-from lockwarden.core.trust.policy.model import NO_POLICY, Policy
+from lockwarden.core.trust.policy.model import NO_POLICY, KeyExport, Policy, TrustedKey
+from lockwarden.core.trust.policy.pin_comments import PinComment
 from lockwarden.core.trust.policy.unpin import without_signing_key
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.text.amounts import format_count, summarize_names
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.reasons import format_provider_name
-from lockwarden.tui.screens.file_edits import Proposal, edit_policies
+from lockwarden.tui.screens.file_edits import FileEdit, Proposal, edit_policies
 from lockwarden.tui.state.ports import ContextStore
 
 _MAX_NAMES: Final = 8
@@ -56,17 +59,26 @@ def propose_pin(
     patterns: Sequence[ProviderPattern],
     notes: Sequence[str],
     needs: Mapping[Path, Sequence[PinNeeds]],
+    *,
+    comment: PinComment | None = None,
+    exports: Mapping[Path, KeyExport] = MappingProxyType({}),
 ) -> Proposal:
     """Pin the key in the policies of `reviews`, which are all the roots that those govern.
 
-    `needs` has what `lockwarden pin` adds to each policy. Blocks. Raises LockwardenError.
+    `needs` has what `lockwarden pin` adds to each policy, and `exports` has each policy's key file.
+    Blocks. Raises LockwardenError.
     """
     failures: list[AffectedEntry] = []
     remaining_failures: list[AffectedEntry] = []
     other_keys: dict[Path, list[KeyInUse]] = {}
 
     def pin_with_kept_keys(policy: Policy, path: Path) -> Policy:
-        edited = add_pin(policy, key, patterns)
+        key_file = exports[path].key_file if exports else None
+        existing = _find_covering_pins(policy, key.fingerprint, patterns)
+        if existing and (comment or key_file):
+            edited = amend_pins(policy, existing, comment=comment, key_file=key_file)
+        else:
+            edited = add_pin(policy, key, patterns, comment=comment, key_file=key_file)
         for need in needs.get(path, ()):
             for kept in need.kept:
                 edited = add_pin(edited, kept.key, [ProviderPattern.parse(str(need.address))])
@@ -87,12 +99,16 @@ def propose_pin(
         return edited.data
 
     names = [_name_pin(key, pattern) for pattern in patterns]
-    edits = edit_policies(store, reviews, pin_one, names)
+    # A policy is invalid without its key file, so that is written first.
+    key_edits = [_export_key(store, export) for export in exports.values() if export.after != export.before]
+    edits = [*key_edits, *edit_policies(store, reviews, pin_one, names)]
     heading = f"Pins key {format_fingerprint(key.fingerprint)}"
     all_needs = [need for group in needs.values() for need in group]
     kept_notes = tuple(dict.fromkeys(line.removesuffix(".") for need in all_needs for line in need.describe()))
     effects = [*kept_notes, *_describe_failures(failures, reviews)]
     notes = [*notes, *_advise_merging(all_needs, patterns)]
+    if exports:
+        notes.insert(0, "Exports the key, because the registry has none. Commit its file with the policy")
     offered = [other for others in other_keys.values() for other in others]
     fingerprints = frozenset(other.key.fingerprint for other in offered)
     keys = list(map(_describe_key, offered))
@@ -100,7 +116,7 @@ def propose_pin(
         return Proposal(edits, (heading, *effects, *notes))
 
     other_names = [_name_pin(other.key, address) for other in offered for address in other.providers]
-    all_edits = edit_policies(store, reviews, pin_all, [*names, *other_names])
+    all_edits = [*key_edits, *edit_policies(store, reviews, pin_all, [*names, *other_names])]
     all_notes = (
         heading,
         *kept_notes,
@@ -112,6 +128,17 @@ def propose_pin(
     extended = Proposal(all_edits, all_notes, pins=fingerprints)
     offer = "If you still trust the earlier signer, press o to pin it too:"
     return Proposal(edits, (heading, *effects, offer, *keys, *notes), with_other_keys=extended)
+
+
+def _find_covering_pins(policy: Policy, fingerprint: str, patterns: Sequence[ProviderPattern]) -> list[TrustedKey]:
+    """Return the key's pins for these providers, unless a provider still needs a pin."""
+    own = [pin for pin in policy.keys if pin.fingerprint == fingerprint]
+    covering = [[pin for pin in own if any(item.includes(pattern) for item in pin.providers)] for pattern in patterns]
+    return list(dict.fromkeys(pin for pins in covering for pin in pins)) if all(covering) else []
+
+
+def _export_key(store: ContextStore, export: KeyExport) -> FileEdit:
+    return FileEdit(export.path, export.before, export.after, lambda _: store.save_key_export(export))
 
 
 def _advise_merging(needs: Sequence[PinNeeds], patterns: Sequence[ProviderPattern]) -> Iterator[str]:

@@ -255,6 +255,8 @@ class KeyTab(Vertical):
     def can_pin(self) -> bool:
         """Return whether a pin of the selected key would change a result."""
         item = self._listing.find(self._list.cursor)
+        if isinstance(item, UnknownIssuer):
+            return not item.offered
         return isinstance(item, ListedKey) and not item.is_pinned and not item.is_denied and not self._is_early_key
 
     def _require_key(self) -> KeyUse | None:
@@ -299,6 +301,8 @@ class KeyTab(Vertical):
             self._app.show_message("this key is denied, and a pin does not override that")
         elif isinstance(item, ListedKey) and all(scope.awaits_merge for scope in item.scopes):
             self._app.show_message(f"this key is already {AWAITS_MERGE}")
+        elif isinstance(item, UnknownIssuer) and not item.offered:
+            self._app.policy_controller.trust_missing_key(item.address, item.version)
         elif (use := self._require_key()) is not None:
             self._app.policy_controller.trust_key(use)
 

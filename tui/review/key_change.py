@@ -4,10 +4,12 @@ from collections.abc import Iterator, Sequence
 from enum import Enum, auto
 from typing import ClassVar, NamedTuple
 
+from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
 from textual.content import Content
+from textual.widgets import Input, Static
 
 from lockwarden.core.authentication.keys.signing_keys import KeySeen
 from lockwarden.core.commands.repair_plans.model import FixedFile, FixResult
@@ -17,7 +19,7 @@ from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.gate.hints import InspectRelease
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.key_use import collect_key_uses
+from lockwarden.core.review.signers.key_use import KeyUse, collect_key_uses
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning
 from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.values import ProblemCode, Version
@@ -30,6 +32,7 @@ from lockwarden.tui.render.prose import format_sentence
 from lockwarden.tui.render.styles import ATTENTION
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.screens.lifecycle import GuardedScreen
+from lockwarden.tui.screens.pin_fields import PinFields, PinForm
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state.previews import compare_with_file
 from lockwarden.tui.widgets.footer import KeyFooter
@@ -37,7 +40,7 @@ from lockwarden.tui.widgets.prose_view import ProseView
 
 
 class KeyChange(NamedTuple):
-    key: KeySeen
+    use: KeyUse
     provider: ProviderReview
     """The release that the key signed."""
     reviews: Sequence[Review]
@@ -48,6 +51,10 @@ class KeyChange(NamedTuple):
     """A version that needs no new key, if the refusal names one."""
     failure: str
     """Why the key could not be compared with the old version's. Empty if the key is known to be new."""
+
+    @property
+    def key(self) -> KeySeen:
+        return self.use.key
 
 
 class KeyChoice(Enum):
@@ -88,7 +95,7 @@ def _iter_key_changes(file: FixedFile) -> Iterator[KeyChange]:
                 provider = review_provider(entry, audit, settings=review.settings, platforms=frozenset())
                 warning = build_trust_warning(review.context.policy, use)
                 other = find_remedy(problem.hint, LockVersion) or LockVersion(audit.address)
-                yield KeyChange(use.key, provider, [compared], warning, other.version, failure)
+                yield KeyChange(use, provider, [compared], warning, other.version, failure)
 
 
 class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
@@ -102,15 +109,21 @@ class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
         bind_help("key_change"),
         Binding("escape,q", "close", "Back", id="key_change.close", tooltip="Go back without pinning"),
     ]
-    DEFAULT_CSS = "KeyChangeScreen > VerticalScroll { border: round $primary; padding: 0 1; }"
+    DEFAULT_CSS = """
+    KeyChangeScreen > VerticalScroll { border: round $primary; padding: 0 1; }
+    KeyChangeScreen #next-step { display: none; margin: 1 0 0 0; color: $text-muted; }
+    """
 
-    def __init__(self, change: KeyChange) -> None:
+    def __init__(self, change: KeyChange, form: PinForm) -> None:
         super().__init__()
         self._change = change
+        self._fields = PinFields(form, change.use)
 
     def compose(self) -> ComposeResult:
         with VerticalScroll():
             yield ProseView()
+            yield self._fields
+            yield Static("Press enter to go on.", id="next-step")
         yield KeyFooter()
 
     def on_mount(self) -> None:
@@ -120,8 +133,12 @@ class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
         self.query_one(VerticalScroll).border_title = Content(title)
         self.query_one(ProseView).show(lambda width: tuple(self._render_body(width)))
 
+    def on_descendant_focus(self) -> None:
+        """In a field, the footer's keys are letters."""
+        self.query_one("#next-step").display = isinstance(self.focused, Input)
+
     def _render_body(self, width: int) -> Iterator[Content]:
-        key, provider, reviews, _, other_version, failure = self._change
+        use, provider, reviews, _, other_version, failure = self._change
         text = (
             f"{format_release(provider)} has a new signing key. Either the publisher rotated its key, or someone else "
             "published this release."
@@ -140,13 +157,15 @@ class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
             )
         yield from render_status(ATTENTION[Attention.WARNING], text, step, width)
         yield Content("")
-        yield from render_comparison(reviews[0], provider, key, width)
+        yield from render_comparison(reviews[0], provider, use.key, width)
 
     def action_copy(self) -> None:
         get_review_app(self).launcher.copy(self._change.key.fingerprint)
 
+    @on(PinFields.Submitted)
     def action_pin(self) -> None:
-        self.dismiss(KeyChoice.PIN)
+        if self._fields.confirm():
+            self.dismiss(KeyChoice.PIN)
 
     def action_other_version(self) -> None:
         self.dismiss(KeyChoice.OTHER_VERSION)

@@ -50,6 +50,7 @@ class ApprovalForm:
     reason: str = ""
     until: str = ""
     only_this_build: bool = False
+    own_build: str = ""
 
 
 class ApprovalScreen(GuardedDialog[ApprovalDraft]):
@@ -88,7 +89,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
-            yield Static(render_plain(self._title, "bold"), markup=False)
+            yield Static(render_plain(self._title, "bold"), id="approval-title", markup=False)
             with VerticalScroll(id="hashes", can_focus=False):
                 yield ProseView()
             yield Static(render_plain(_NO_IDENTITY_WARNING, "$text-warning"), id="no-identity", markup=False)
@@ -112,6 +113,10 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
     def compose_options(self) -> ComposeResult:
         """Yield further fields, below the expiry date."""
         return ()
+
+    def confirm_options(self) -> bool:
+        """Return whether those fields allow the approval."""
+        return True
 
     def on_mount(self) -> None:
         """Show the full hashes and start looking up the user's identity."""
@@ -174,7 +179,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
             self._show_error("enter the date as YYYY-MM-DD, for example 2027-01-31", "#until")
         elif until is not None and self._today is not None and until < self._today:
             self._show_error(f"the expiry date is in the past (today is {self._today} in UTC)", "#until")
-        else:
+        elif self.confirm_options():
             self._close(ApprovalDraft(reason=reason, until=until, by=by, only_this_build=self._form.only_this_build))
 
     def _show_error(self, problem: str, selector: str) -> None:

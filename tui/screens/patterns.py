@@ -66,9 +66,14 @@ class PatternsScreen(GuardedDialog[tuple[ProviderPattern, ...]]):
                 yield Static(render_plain(self._warning, "$text-error"), markup=False)
             yield _PatternPicker(id="patterns", single=False)
             yield Static(id="problem", markup=False)
+            yield from self.compose_fields()
             with Horizontal(id="answers"):
                 yield Button("Cancel (esc)", id="cancel")
                 yield Button("Preview (y)", id="look")
+
+    def compose_fields(self) -> ComposeResult:
+        """Yield further fields, below the patterns."""
+        return ()
 
     def on_mount(self) -> None:
         if (evidence := self._evidence) is not None:

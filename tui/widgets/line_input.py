@@ -1,8 +1,13 @@
 """A single-line input that handles keys strictly in order."""
 
+from typing import Final
+
 from textual import events
 from textual.message import Message
 from textual.widgets import Input
+
+TYPING_PAUSE_SECONDS: Final = 0.25
+"""How long a field waits for more text before it reads the files that it names."""
 
 
 class LineInput(Input):

@@ -10,7 +10,8 @@ SIGNATURES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.SIGNING_SKIPPED: ProblemDescription(
         "signature check skipped",
         "The registry has no signing key for the provider, so OpenTofu accepts its checksums without a signature.",
-        "Compare the hashes with those from a registry that has the publisher's signing key. To reject unsigned "
+        "Get the key from the publisher, and run `lockwarden pin PROVIDER FINGERPRINT --public-key FILE`. Or compare "
+        "the hashes with those from a registry that has the publisher's signing key. To reject unsigned "
         "releases, set `OPENTOFU_ENFORCE_GPG_VALIDATION=true`.",
     ),
     ProblemCode.SIGNING_KEY_MISSING: ProblemDescription(

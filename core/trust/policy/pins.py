@@ -1,6 +1,6 @@
 """Apply pinned GPG keys to a source's evidence.
 
-Pinning only restricts: evidence that no pinned key covers is marked as refused.
+Evidence that no pinned key covers is marked as refused. Only `policy_signatures.py` adds any.
 """
 
 from collections.abc import Iterable, Mapping

@@ -55,6 +55,12 @@ def list_missing_keys(result: SourceResult | None) -> list[str]:
     return sorted({issuer for signature in result.signatures for issuer in signature.issuers})
 
 
+def can_supply_key(audit: Audit | None) -> bool:
+    """Return whether a pin's `public_key` could verify a signature that is not verified yet."""
+    origin = None if audit is None else audit.origin
+    return origin is not None and origin.keyless is not None and bool(list_missing_keys(origin))
+
+
 def _evaluate(document: bytes, signature: bytes, pins: Sequence[TrustedKey]) -> Iterator[KeyEvaluation]:
     """Yield one result for each pinned key that the signature names."""
     copies: dict[str, list[KeyEvaluation]] = {}
