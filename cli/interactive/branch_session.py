@@ -22,6 +22,7 @@ if TYPE_CHECKING:  # Most sessions open no branch, so the code for that is impor
     from lockwarden.core.audit.settings.options import AuditOptions
     from lockwarden.core.commands.branch_review.checkout import BranchCheckout
     from lockwarden.core.commands.branch_review.listing import ListedBranch
+    from lockwarden.core.commands.committing.target_pins import TargetPins
     from lockwarden.core.terraform.lockfile.second_reader import SecondReader
 
 
@@ -102,8 +103,10 @@ class BranchSession:
         self.queue.request, self.queue.starts_with_list = Destination.FIRST_REVIEW, True
 
 
-def adapt_to_branch(setup: ReviewSetup, checkout: BranchCheckout, *, is_from_list: bool) -> ReviewSetup:
-    """Return a setup that writes nothing, keeps its base, and has no result if a file of the branch is missing."""
+def adapt_to_branch(
+    setup: ReviewSetup, checkout: BranchCheckout, options: AuditOptions, runtime: Runtime, *, is_from_list: bool
+) -> ReviewSetup:
+    """Return a setup that edits no file, keeps its base, and has no result if a file of the branch is missing."""
     from lockwarden.cli.interactive.read_only import make_read_only
 
     async def load(request: LoadRequest, report: Callable[[str], None]) -> LoadResult:
@@ -111,12 +114,18 @@ def adapt_to_branch(setup: ReviewSetup, checkout: BranchCheckout, *, is_from_lis
         error = checkout.find_failure()
         return result if error is None else LoadResult(error=error)
 
+    def open_pins() -> TargetPins:
+        from lockwarden.core.commands.committing.target_pins import TargetPins
+
+        return TargetPins(checkout, options, runtime)
+
     has_every_root = checkout.to_private(checkout.own_top) in (path.absolute() for path in setup.paths)
     opened = OpenBranch(
         branch=checkout.branch,
         base=checkout.base,
         is_from_list=is_from_list,
         stands_for_branch=has_every_root and not checkout.has_named_base,
+        open_pins=None if setup.programs is None else open_pins,
     )
     read_only = make_read_only(setup, hint=f"to edit the branch, run `{checkout.branch.switch_command}`")
     # The browser and the clipboard write no file. The editor's key is refused.

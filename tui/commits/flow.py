@@ -6,7 +6,6 @@ from typing import Final
 
 from msgspec.structs import replace
 from textual.app import App
-from textual.screen import Screen
 from textual.widgets import Input
 
 from lockwarden.core.commands.committing.branches import list_pushes
@@ -21,8 +20,10 @@ from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 
 CHANGED: Final = "The index, HEAD or a file has changed since the last preview. This is what would be committed now."
-INTERRUPTED: Final = "the preview of the commit was not opened, because you had moved on"
+INTERRUPTED: Final = "nothing was committed, because you had moved on while the commit was prepared"
 _GROUP: Final = "commit"
+_REVIEW_SCREEN_DEPTH: Final = 2
+"""The review screen is on top of Textual's default screen."""
 
 type Commands = Sequence[Sequence[str]]
 type Prepare = Callable[[], Awaitable[tuple[CommitPlan, Commands]]]
@@ -44,32 +45,30 @@ class CommitFlow:
         # No key may cancel Git, and a second one must not open a second preview.
         if not self._is_busy:
             self._is_busy = True
-            step = partial(self._take_step, prepare, confirmed, self._host.screen)
+            step = partial(self._take_step, prepare, confirmed)
             run_in_worker(self._host, step, group=_GROUP, exclusive=False)
 
-    async def _take_step(self, prepare: Prepare, confirmed: CommitPlan | None, origin: Screen[object]) -> None:
+    async def _take_step(self, prepare: Prepare, confirmed: CommitPlan | None) -> None:
         try:
             plan, commands = await prepare()
-            if plan == confirmed:
+            # A preview that waited would open as the user turns to the next action, and take a `y` meant to copy.
+            if len(self._host.screen_stack) > _REVIEW_SCREEN_DEPTH or isinstance(self._host.focused, Input):
+                self._app.show_message(INTERRUPTED)
+            elif plan == confirmed:
                 await self._run(plan, commands)
             else:
-                self._preview(prepare, plan, commands, "" if confirmed is None else CHANGED, origin)
+                self._preview(prepare, plan, commands, "" if confirmed is None else CHANGED)
         except LockwardenError as error:
             self._host.push_screen(build_error_dialog("Nothing was committed", error))
         finally:
             self._is_busy = False
 
-    def _preview(
-        self, prepare: Prepare, plan: CommitPlan, commands: Commands, notice: str, origin: Screen[object]
-    ) -> None:
+    def _preview(self, prepare: Prepare, plan: CommitPlan, commands: Commands, notice: str) -> None:
         def on_dismiss(is_confirmed: bool | None) -> None:
             if is_confirmed:
                 self._continue(prepare, plan)
 
-        # A preview that waited would open as the user turns to the next action, and take a `y` that was meant to copy.
-        if self._host.screen is not origin or isinstance(origin.focused, Input):
-            self._app.show_message(INTERRUPTED)
-        elif plan.unread_files and (plan.rules_branch is None or plan.rules_branch.exists):
+        if plan.unread_files and (plan.rules_branch is None or plan.rules_branch.exists):
             self._show_commands(plan, commands)
         else:
             self._host.push_screen(CommitScreen(_drop_hooked_commits(plan), self._choices, notice), on_dismiss)

@@ -1,6 +1,7 @@
 """Render the commits that the user is about to confirm, and what became of them."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from difflib import SequenceMatcher
 from pathlib import PurePosixPath
 from typing import Final
 
@@ -46,7 +47,7 @@ def _render_field(label: str, values: Iterable[Content], width: int) -> Iterator
 
 def render_preview(plan: CommitPlan, notice: str, width: int, *, is_unfolded: bool) -> Iterator[Content]:
     """Whatever could surprise the user comes first, because a long preview does not fit on the screen."""
-    for warning in filter(None, (notice, _warn_of_other_files(plan))):
+    for warning in filter(None, (notice, _warn_of_other_files(plan), *plan.notes)):
         yield from render_message(_WARNING, warning, width, _WARNING.style)
 
     sections: list[tuple[str, Message | None, list[Content]]] = []
@@ -66,6 +67,10 @@ def render_preview(plan: CommitPlan, notice: str, width: int, *, is_unfolded: bo
         yield from _render_field("Message", _render_message(message), width)
         yield from _render_field("Files", files, width)
 
+    # A pin from a branch's review is written nowhere else, so the user has not seen it.
+    if rules is not None and not plan.commits:
+        yield from _render_field("Edit", _render_edits(rules), width)
+
     if notes := list(_list_notes(plan)):
         yield _BLANK
     for note in notes:
@@ -76,6 +81,15 @@ def _name_rules_branch(rules: RulesBranch) -> str:
     if rules.exists:
         return f"Already made: the branch {rules.name}, from {rules.target.name}"
     return f"On the new branch {rules.name}, from {rules.target.name}"
+
+
+def _render_edits(rules: RulesBranch) -> Iterator[Content]:
+    for edit in rules.edits:
+        before, after = ((data or b"").decode(errors="replace").splitlines() for data in (edit.before, edit.after))
+        for operation, old_start, old_end, new_start, new_end in SequenceMatcher(None, before, after).get_opcodes():
+            if operation != "equal":
+                yield from (render_plain(f"- {line}", "$text-error") for line in before[old_start:old_end])
+                yield from (render_plain(f"+ {line}", "$text-success") for line in after[new_start:new_end] if line)
 
 
 def _render_message(message: Message | None) -> Iterator[Content]:
@@ -155,7 +169,7 @@ def list_next_steps(plan: CommitPlan, pushes: Mapping[str, str]) -> Iterator[tup
         )
 
     if not plan.commits:
-        yield "Once the rules are merged, fetch them and run the check of this branch again.", ""
+        yield "Once the rules are merged, fetch, and check the branch under review again.", ""
     elif not pushes[plan.commit_branch]:
         yield "This repository has no remote, so there is nothing to push.", ""
     else:

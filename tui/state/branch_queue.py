@@ -17,6 +17,7 @@ if TYPE_CHECKING:  # Most sessions never open the list.
 
     from lockwarden.core.commands.branch_review.listing import BranchListing, ListedBranch
     from lockwarden.core.commands.branch_review.results import BranchJob, BranchResult, JobOutcome, JobProgress
+    from lockwarden.core.commands.committing.target_pins import TargetPins
     from lockwarden.core.reports.model.result import RunResult
     from lockwarden.core.reports.model.reviewed_branch import ReviewedBranch
     from lockwarden.core.values.errors import LockwardenError
@@ -32,6 +33,8 @@ class OpenBranch(Struct, frozen=True, kw_only=True):
     is_from_list: bool = False
     stands_for_branch: bool = False
     """Whether the review has every root and the usual base, so that the list may show its result."""
+    open_pins: Callable[[], TargetPins] | None = None
+    """None if the session may not run Git, so that a pin cannot get a branch. Blocks."""
 
 
 class LoadedBranches(NamedTuple):

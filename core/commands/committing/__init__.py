@@ -4,5 +4,6 @@
    `messages.py` words the commits, and `branches.py` finds the target, the new names and the pushes.
 2. `running.py` runs the user's own Git, and compares each commit with the plan.
 
-Rules that must merge first get a branch of their own. Only `rules_branch.py` builds it, also in a branch's review.
+Rules that must merge first get a branch of their own. Only `rules_branch.py` builds it.
+`target_pins.py` plans such a branch for a pin in a branch's review.
 """

@@ -8,6 +8,8 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.authentication.keys.signing_keys import KeySeen
+from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.workspace.changes.uncommitted import PendingCommit, UnstagedWork
 
 
@@ -16,6 +18,14 @@ class CommitRequest(Struct, frozen=True, kw_only=True):
     work: UnstagedWork
     needs_rules_first: bool
     named_base: str = ""
+
+
+class TargetPin(NamedTuple):
+    """What the user has entered in the pin dialog of a branch's review."""
+
+    key: KeySeen
+    patterns: tuple[ProviderPattern, ...]
+    reason: str
 
 
 class FileEdit(NamedTuple):
@@ -108,6 +118,8 @@ class CommitPlan(Struct, frozen=True, kw_only=True):
     """The other edits in the changed roots."""
     unread_files: tuple[str, ...] = ()
     """With a named base, the files that the branch changes and the check does not read. They could be its hooks."""
+    notes: tuple[str, ...] = ()
+    """What the user must know about an edit that no earlier preview has shown."""
     remote: Remote = Remote()
     taken_names: frozenset[str] = frozenset()
     """The names of the local and the remote branches."""

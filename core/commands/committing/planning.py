@@ -32,7 +32,7 @@ from lockwarden.core.workspace.git.merge_sides import find_git_directory
 from lockwarden.core.workspace.git.objects import read_object
 from lockwarden.core.workspace.git.paths import resolve_parent
 from lockwarden.core.workspace.git.repository import Repository, open_repository
-from lockwarden.core.workspace.git.trees import read_regular_file
+from lockwarden.core.workspace.git.trees import find_tree_entry, read_regular_file
 
 _OPERATION: Final = "prepare the commit"
 _UNFINISHED: Final = {
@@ -121,7 +121,7 @@ class _Planner:
         for name in self._expand(map(self._to_name, select_unstaged_files(self._request.commit))):
             path = self._repository.root / name
             version = identify_on_disk(path)
-            is_new = self._staged[name].is_new if name in self._staged else name not in indexed
+            is_new = not self._head.commit or find_tree_entry(self._git, self._head.commit, os.fsencode(name)) is None
             is_taken_back = not version if is_new else name in indexed and not changed.touches(path)
             if is_taken_back:
                 files.pop(name, None)

@@ -119,6 +119,9 @@ class _Run:
         if commit.has_only_rules:
             staged = {name: version for name, version in staged.items() if name in expected}
         _require_unchanged(_list_differences(expected, staged))
+        # Without any path, the commit of the rules would take everything that is staged.
+        if not expected:
+            raise OutdatedPlanError("Git finds no change in these files", hint="run `git status` to see what remains")
         return expected
 
     def _compare(self, made: Head, commit: PlannedCommit, expected: Mapping[str, str]) -> str:

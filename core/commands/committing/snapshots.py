@@ -39,8 +39,8 @@ class Head(NamedTuple):
 
 
 def read_head(git: Git) -> Head:
-    commit = git.run("rev-parse", "--quiet", "--verify", "HEAD", operation=_OPERATION).stdout.decode().strip()
-    ref = os.fsdecode(git.run("symbolic-ref", "--quiet", "HEAD", operation=_OPERATION).stdout).removesuffix("\n")
+    commit = git.run("rev-parse", "-q", "--verify", "HEAD", operation=_OPERATION).stdout.decode().strip()
+    ref = os.fsdecode(git.run("symbolic-ref", "-q", "HEAD", operation=_OPERATION).stdout).removesuffix("\n")
     return Head(commit, ref.removeprefix(HEADS))
 
 
