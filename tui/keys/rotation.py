@@ -73,6 +73,7 @@ def _find_replaced_key(review: Review, provider: ProviderReview, fingerprint: st
     for side in review.context.sides:
         previous = side.get_previous_entry(provider.address)
         audit = None if previous is None else side.find_audit(previous)
+        audit = audit and review.context.verify(audit)
         signers = list_signer_fingerprints(audit)
         if audit is not None and signers and fingerprint not in signers:
             key = next(use.key for use in collect_key_uses([audit]) if use.key.fingerprint in signers)

@@ -118,6 +118,8 @@ class UnknownIssuer(Struct, frozen=True, kw_only=True):
     """The issuers that the signature names: fingerprints if present, otherwise 16-digit key IDs."""
     offered: tuple[str, ...]
     """Fingerprints of the keys that the source offered."""
+    accepts_key_file: bool = False
+    """Whether a pin's `public_key` can verify the signature, because `init` needs no key from this registry."""
 
 
 def find_unknown_issuers(audits: Iterable[Audit]) -> tuple[UnknownIssuer, ...]:
@@ -128,6 +130,7 @@ def find_unknown_issuers(audits: Iterable[Audit]) -> tuple[UnknownIssuer, ...]:
             source=result.source.id,
             document=signature.document.name,
             issuers=signature.issuers,
+            accepts_key_file=result.keyless is not None,
             offered=tuple(
                 dict.fromkeys(key.fingerprint for evaluation in signature.judgements for key in evaluation.keys)
             ),

@@ -4,11 +4,12 @@ import os
 import shutil
 import subprocess
 from dataclasses import replace
+from functools import partial
 
 import pytest
-from builders.versioned_releases import LOCK_FILE
+from builders.versioned_releases import LINUX, LOCK_FILE
 from contract.gpg_signatures.gpg_keyring import open_keyring
-from end_to_end.support.repositories.fix_project import PLANTED_ZH, list_codes, list_commands, render_rule
+from end_to_end.support.repositories.fix_project import PLANTED_ZH, drop_zh, list_codes, list_commands, render_rule
 from end_to_end.support.repositories.keyless import NEW, OLD, KeylessTeam
 from end_to_end.support.repositories.rule_changes import MAIN, POLICY
 
@@ -295,3 +296,31 @@ def test_a_failed_policy_write_leaves_no_key_file(team, monkeypatch):
     monkeypatch.setattr(ProjectStore, "save_policy", fail)
     pin(team, expected=2)
     assert not team.export_path.exists()
+
+
+def test_no_key_file_is_suggested_if_init_needs_the_registrys_key(team):
+    team.write_pin(team.key)
+    run = partial(team.project.lockwarden.run, folder=team.project.directory, OPENTOFU_ENFORCE_GPG_VALIDATION="true")
+    report = run("check", "--no-base", "-v", expected=1).out
+    assert "signing-key-missing" in list_codes(report)
+    assert not list_commands(report, "pin")
+    run("pin", "widget", team.key.fingerprint, "--public-key", team.key_path, expected=2)
+
+
+def test_a_denied_key_is_not_pinned(team):
+    team.merge({POLICY: f'deny {{\nsigning_key = "{team.key.fingerprint}"\nproviders = ["acme/*"]\nreason = "x"\n}}\n'})
+    pin(team, expected=2)
+    assert team.git("status", "--porcelain") == ""
+
+
+def test_the_other_writers_keep_the_pin_and_lock_the_signed_hashes(team):
+    team.project.write({POLICY: SIGNED})
+    pin(team)
+    locked = team.project.read_lock("dev")
+    team.project.write({f"dev/{LOCK_FILE}": drop_zh(locked)})
+    team.run("lock", "--platform", LINUX, "dev")
+    assert team.project.read_lock("dev") == locked
+
+    team.run("init", "--write", expected=None)
+    assert team.policy.count("signing_key") == 1
+    check(team, expected=0)
