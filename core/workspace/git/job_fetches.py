@@ -1,9 +1,9 @@
 """Read the traces that `git fetch` and `git checkout` leave in a job's clone. Git has no other record of them."""
 
 import os
-import time
 from typing import Final, NamedTuple
 
+from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.workspace.git.executable import Git
 from lockwarden.core.workspace.git.job_checkouts import read_remote_url
 from lockwarden.core.workspace.git.merge_sides import find_git_directory
@@ -63,7 +63,7 @@ def has_fetched_since_checkout(git: Git) -> bool:
 def has_just_fetched(git: Git) -> bool:
     """Return whether the last fetch is recent, and has followed the checkout of this commit. Raises GitError."""
     fetched_at = _read_time(git, "FETCH_HEAD")
-    return fetched_at > _read_time(git, "HEAD") and time.time() - fetched_at < MAX_STEP_SECONDS
+    return fetched_at > _read_time(git, "HEAD") and get_utc_now().timestamp() - fetched_at < MAX_STEP_SECONDS
 
 
 def is_reused(git: Git) -> bool:
