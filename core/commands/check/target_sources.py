@@ -68,7 +68,9 @@ def replace_new_sources(
         blocks.append(SavedSources(rule=Rule("", 0), providers=providers, mirrors=mirrors, with_origin=with_origin))
 
         # If a trusted mirror moves, its old address stands in for the new one.
-        replaced = set(mirrors).difference(own.list_saved_mirrors(address))
-        old_blocks = (block for block in target.mirrors_for(address) if block.location in replaced)
-        trusted += (replace(block, providers=providers) for block in old_blocks)
+        own_mirrors = set(own.list_saved_mirrors(address))
+        added, removed = own_mirrors.difference(mirrors), set(mirrors) - own_mirrors
+        if any(block.trusted and block.location in added for block in own.mirrors_for(address)):
+            old_blocks = (block for block in target.mirrors_for(address) if block.location in removed)
+            trusted += (replace(block, providers=providers) for block in old_blocks)
     return replace(own, sources=tuple(blocks), mirrors=tuple(trusted))

@@ -2,12 +2,13 @@
 
 import asyncio
 from contextlib import chdir
+from itertools import product
 from pathlib import Path
 from unittest.mock import patch
 
 import pytest
-from builders.versioned_releases import LOCK_FILE
-from end_to_end.support.repositories.fix_project import require_widget
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS
+from end_to_end.support.repositories.fix_project import render_rule, require_widget
 from end_to_end.support.repositories.rule_changes import MAIN, POLICY, Team, render_ban
 from end_to_end.support.tui.tui_state import audit_in_tui_state
 from fakes.driver import Driver, drive
@@ -48,7 +49,7 @@ def assert_reload_keeps(team, code, *options):
         assert list_codes(repeated, setup) == list_codes(first, setup)
         return 0
 
-    team.run("check", *options)  # What the first audit caches is an input of the next load.
+    team.run("check", *options, expected=None)  # What the first audit caches is an input of the next load.
     with patch.multiple("lockwarden.cli.interactive.review", is_interactive=lambda: True, run_app=run_app):
         team.run(*options)
 
@@ -67,6 +68,19 @@ def test_reload_keeps_the_warning_about_an_edited_mirror(team):
     team.lock("dev", "new")
     project.commit()
     assert_reload_keeps(team, "source-edited", "--source=providers", "--source=direct")
+
+
+def test_reload_keeps_the_note_about_a_restored_entry(team):
+    """The trusted mirror lacks Windows, so the reverted entry cannot be verified."""
+    mirror = team.project.directory.parent / "mirror"
+    for release, platform in product(("old", "new"), (LINUX, DARWIN)):
+        team.project.copy_package(release, mirror, platform)
+    team.lock("dev", "old", platforms=PLATFORMS)
+    team.merge({POLICY: render_rule(f'mirror "{mirror}"', "trusted = true")})
+    team.lock("dev", "new")
+    team.merge()
+    team.git("revert", "--no-edit", "HEAD")
+    assert_reload_keeps(team, "entry-restored", f"--source={mirror}")
 
 
 def test_row_of_a_possible_root_follows_its_edits(team):
