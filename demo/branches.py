@@ -17,10 +17,11 @@ class BotBranch(NamedTuple):
     committed: datetime
     entries: Mapping[str, Sequence[LockEntry]]
     """The new lock files, by root."""
+    start: str = "main"
 
 
 def add_branches(top: Path, branches: Sequence[BotBranch], search_path: str) -> None:
-    """Start each branch at `main`. Without a working Git, the demo has no branches."""
+    """Without a working Git, the demo has no branches."""
     if not (top / ".git").exists():
         return
     commands = b"".join(part for branch in branches for part in _render_commit(branch))
@@ -32,7 +33,7 @@ def _render_commit(branch: BotBranch) -> Iterator[bytes]:
     yield f"commit refs/heads/{branch.name}\n".encode()
     yield f"committer renovate[bot] <bot@example.test> {int(branch.committed.timestamp())} +0000\n".encode()
     yield _render_data(branch.subject)
-    yield b"from refs/heads/main\n"
+    yield f"from refs/heads/{branch.start}\n".encode()
     for root, entries in branch.entries.items():
         yield f"M 100644 inline {root}/{NAME}\n".encode()
         yield _render_data(render_demo_lock_file(entries))

@@ -4,6 +4,7 @@ import os
 import shutil
 import subprocess
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
@@ -69,6 +70,13 @@ def commit_all(top: Path, search_path: str) -> None:
             run_git(top, arguments, search_path)
     except OSError, subprocess.SubprocessError:
         shutil.rmtree(top / ".git", ignore_errors=True)
+
+
+def commit_edits(top: Path, subject: str, search_path: str) -> None:
+    """Add a commit to the repository of `commit_all`, if there is one."""
+    if (top / ".git").exists():
+        with suppress(OSError, subprocess.SubprocessError):
+            run_git(top, ("commit", "--all", "-m", subject), search_path)
 
 
 def run_git(top: Path, arguments: Sequence[str], search_path: str, *, stdin: bytes = b"") -> None:

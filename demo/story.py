@@ -6,10 +6,11 @@
 
 The check passes without a warning once all three are solved.
 
-A bot has also opened two branches for the first upgrade. One is honest, and the other has the planted hash.
+A bot has also opened five branches: one with the planted hash, one with the new key, one that conflicts with `main`,
+a major upgrade whose packages are not cached, and an honest one.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -25,7 +26,7 @@ from lockwarden.demo.lockfile import NAME, LockEntry
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
 from lockwarden.demo.packages import DemoPackage
 from lockwarden.demo.releases import Release, build_registry_sites
-from lockwarden.demo.repository import POLICY, commit_all, write_lock_files
+from lockwarden.demo.repository import POLICY, commit_all, commit_edits, write_lock_files
 from lockwarden.demo.scenario import OPENTOFU, build_demo_packages, get_h1_hashes, publish_release, signed_hashes
 from lockwarden.demo.signers import Notary, Role
 from lockwarden.demo.world import World
@@ -37,6 +38,9 @@ ROOT_WITH_PLANTED_HASH: Final = "envs/dev"
 ROOT_WITHOUT_MAC: Final = "envs/staging"
 HONEST_BRANCH: Final = "renovate/staging-acme-widget-3.x"
 BRANCH_WITH_PLANTED_HASH: Final = "renovate/prod-acme-widget-3.x"
+BRANCH_WITH_NEW_KEY: Final = "renovate/example-relay-1.x"
+CONFLICTING_BRANCH: Final = "renovate/dev-acme-widget-3.x"
+MAJOR_BRANCH: Final = "renovate/example-template-3.x"
 BUILD_PLATFORM: Final = "linux_amd64"
 """Requested instead of the current platform, so that the story is the same on every machine."""
 
@@ -74,6 +78,7 @@ def build_story(directory: Path, *, now: datetime, search_path: str) -> DemoStor
     old_relay = _publish(notary, RELAY, "1.7.2", Role.BUILDS, days_ago=200)
     relay = _publish(notary, RELAY, "1.8.0", Role.ROTATED, days_ago=12)
     template = _publish(notary, TEMPLATE, "2.2.0", Role.BUILDS, days_ago=380, platforms=_WITHOUT_MAC)
+    next_template = _publish(notary, TEMPLATE, "3.0.0", Role.BUILDS, days_ago=20, platforms=_WITHOUT_MAC)
     policy = _render_policy(notary)
     new_fingerprint = notary.key(Role.ROTATED).fingerprint
 
@@ -83,6 +88,7 @@ def build_story(directory: Path, *, now: datetime, search_path: str) -> DemoStor
         MirroredRelease(address=WIDGET, version=widget.version, packages=widget.packages),
         MirroredRelease(address=RELAY, version=relay.version, packages=relay.packages),
         MirroredRelease(address=TEMPLATE, version=template.version, packages={**template.packages, _MAC: mac_build}),
+        MirroredRelease(address=TEMPLATE, version=next_template.version, packages=next_template.packages),
     ]
     planted = _build_unpublished_package(widget, BUILD_PLATFORM)
 
@@ -101,13 +107,16 @@ def build_story(directory: Path, *, now: datetime, search_path: str) -> DemoStor
         "tools": [_add_hash(_lock(template), mac_build.h1)],
     }
     repository = directory / "repository"
-    write_lock_files(repository, committed)
+    write_lock_files(repository, committed | {"envs/dev": [_lock(old_widget, h1_platforms=_WITHOUT_MAC)]})
     (repository / POLICY).write_text(policy, encoding="utf-8")
     commit_all(repository, search_path)
-    add_branches(repository, _plan_branches(_lock(widget), planted.h1, now), search_path)
+    write_lock_files(repository, committed)
+    commit_edits(repository, f"Lock {_MAC} in envs/dev", search_path)
+    branches = _plan_branches(now, _lock(widget), planted.h1, [_lock(old_widget), _lock(relay)], _lock(next_template))
+    add_branches(repository, branches, search_path)
     write_lock_files(repository, uncommitted)
 
-    registry_sites = build_registry_sites((old_widget, widget, old_relay, relay, template))
+    registry_sites = build_registry_sites((old_widget, widget, old_relay, relay, template, next_template))
     return DemoStory(
         directory=directory,
         repository=repository,
@@ -117,13 +126,20 @@ def build_story(directory: Path, *, now: datetime, search_path: str) -> DemoStor
     )
 
 
-def _plan_branches(upgraded: LockEntry, planted: str, now: datetime) -> list[BotBranch]:
-    subject = f"Update acme/widget to {upgraded.version}"
+def _plan_branches(
+    now: datetime, widget: LockEntry, planted: str, network: Sequence[LockEntry], template: LockEntry
+) -> list[BotBranch]:
+    def plan(name: str, hours_ago: int, root: str, *entries: LockEntry, start: str = "main") -> BotBranch:
+        upgraded = entries[-1]
+        subject = f"Update {upgraded.address.removeprefix(f'{OPENTOFU}/')} to {upgraded.version}"
+        return BotBranch(name, subject, now - timedelta(hours=hours_ago), {root: entries}, start)
+
     return [
-        BotBranch(HONEST_BRANCH, subject, now - timedelta(hours=2), {"envs/staging": [upgraded]}),
-        BotBranch(
-            BRANCH_WITH_PLANTED_HASH, subject, now - timedelta(days=1), {"envs/prod": [_add_hash(upgraded, planted)]}
-        ),
+        plan(BRANCH_WITH_PLANTED_HASH, 2, "envs/prod", _add_hash(widget, planted)),
+        plan(BRANCH_WITH_NEW_KEY, 5, "network", *network),
+        plan(CONFLICTING_BRANCH, 26, "envs/dev", widget, start="main~1"),
+        plan(MAJOR_BRANCH, 50, "tools", template),
+        plan(HONEST_BRANCH, 74, "envs/staging", widget),
     ]
 
 
