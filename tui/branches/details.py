@@ -48,7 +48,9 @@ def _render_result(result: BranchResult, width: int) -> Iterator[Content]:
         return wrap_hanging(Content("  → "), render_plain(text, QUIET), width)
 
     if result.standing is Standing.PASSED:
-        yield from render_text(INDICATORS[result.standing], f"The whole check has passed: {result.reason}.")
+        yield from render_text(
+            INDICATORS[result.standing], f"The whole check has passed: {result.reason}{result.note}."
+        )
     for finding in result.findings:
         yield from render_text(SEVERITIES[finding.severity], finding.message)
         for hint in finding.hints:
@@ -70,7 +72,8 @@ def _describe_left_out(result: BranchResult) -> str:
     unchecked = "A false h1 shows only once the packages are hashed."
     if not left_out.packages:
         unchecked = "The remote modules were not downloaded."
-    return f"{format_sentence(result.reason)} {unchecked}" if result.standing is Standing.UNVERIFIED else unchecked
+    state = format_sentence(result.reason) if result.standing is Standing.UNVERIFIED else "Not fully verified."
+    return f"{state} {unchecked}"
 
 
 def _name_downloads(left_out: Sequence[LeftOut]) -> str:

@@ -40,6 +40,7 @@ _RESULT_WIDTH: Final = 39
 """Enough for the usual reasons. The other columns give way to it."""
 _WIDE_RESULT_WIDTH: Final = 54
 """The provider's name and the branch's prefix are shown only if this much is left."""
+_MAX_RESULT_SHARE: Final = 0.55
 _MIN_WIDTH: Final = 8
 _MAX_NAME_WIDTH: Final = 48
 _MAX_CHANGE_WIDTH: Final = 44
@@ -90,7 +91,7 @@ def measure_columns(branches: Sequence[ListedBranch], width: int) -> Columns:
 
     columns = measure(prefix, names_provider=False, has_roots=False)
     name, change, result = columns.name, columns.change, columns.result
-    while result < min(_RESULT_WIDTH, width // 2) and max(name, change) > _MIN_WIDTH:
+    while result < min(_RESULT_WIDTH, width * _MAX_RESULT_SHARE) and max(name, change) > _MIN_WIDTH:
         name, change, result = (name - 1, change, result + 1) if name > change else (name, change - 1, result + 1)
     return columns._replace(name=name, change=change, result=max(1, result))
 
@@ -100,12 +101,19 @@ def _find_prefix(branches: Sequence[ListedBranch]) -> str:
     names = {branch.name for branch in branches}
     counts = Counter(name[: end + 1] for name in names for end, character in enumerate(name) if character == "/")
     common = (prefix for prefix, count in counts.items() if 2 * count > len(names))
-    distinct = (prefix for prefix in common if len({name.removeprefix(prefix) for name in names}) == len(names))
+    distinct = (prefix for prefix in common if len({_remove_prefix(name, prefix) for name in names}) == len(names))
     return max(distinct, key=len, default="")
 
 
+def _remove_prefix(name: str, prefix: str) -> str:
+    """A name that shares only the first directories, such as the remote, loses those."""
+    while not name.startswith(prefix):
+        prefix = prefix[: prefix.rfind("/", 0, -1) + 1]
+    return name.removeprefix(prefix)
+
+
 def _format_name(branch: ListedBranch, prefix: str) -> str:
-    return escape_and_limit(branch.name.removeprefix(prefix))
+    return escape_and_limit(_remove_prefix(branch.name, prefix))
 
 
 def render_header(columns: Columns) -> Content:
@@ -139,7 +147,7 @@ def _render_result(status: RowStatus, width: int) -> Content:
         return Content.styled(shorten(f"{WAITING.glyph} {status.activity}".rstrip(), width), QUIET)
     indicator = INDICATORS[result.standing]
     text = escape_and_limit(f"{indicator.glyph} {result.reason}")
-    note = escape_and_limit(f" ({result.note})") if result.note else ""
+    note = escape_and_limit(result.note)
     if measure_width(text + note) > width:
         note = ""
     # The end says what was not checked, which must not get lost.

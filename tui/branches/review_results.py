@@ -8,6 +8,7 @@ from functools import partial
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.screens.base_screen import BaseScreen
+from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.branch_queue import BranchQueue, OpenBranch
 from lockwarden.tui.state.files import Files, Freshness
 from lockwarden.tui.state.ports import ReviewSetup
@@ -22,7 +23,7 @@ class ReviewResults:
         # Quitting cancels the audit, which says nothing new about the branch.
         if setup.branch is not None and self._queue.request is None and _has_final_result(files, setup):
             record = partial(self._record, files, setup.branch)
-            self._screen.run_worker(record, group="review result", exclusive=True, exit_on_error=False)
+            run_in_worker(self._screen.app, record, group="review result")
 
     async def _record(self, files: Files, opened: OpenBranch) -> None:
         app = self._screen.lockwarden

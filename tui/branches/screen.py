@@ -2,9 +2,10 @@
 
 import asyncio
 from collections.abc import Iterator, Sequence
+from functools import partial
 from typing import ClassVar, Final
 
-from textual import on, work
+from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
@@ -54,7 +55,7 @@ class BranchesScreen(BaseScreen):
     CSS_PATH = "screen.tcss"
     AUTO_FOCUS = "#branches"
     BINDINGS: ClassVar[list[BindingType]] = [
-        _bind("enter", "open", "Review", "Review this branch without checking it out"),
+        _bind("enter", "open", "Open", "Review this branch without checking it out"),
         _bind("v", "verify", "Verify", "Verify this branch fully, which downloads its packages"),
         _bind("V", "verify_all", "All", "Verify every branch that has not failed, after a question"),
         _bind("f", "fetch", "Fetch", "Run `git fetch`, and update the list"),
@@ -93,7 +94,7 @@ class BranchesScreen(BaseScreen):
         self._filter_line.show(self._board.filter, Content(""))
         self._draw()
         self.follow("files", self._review_results.note)
-        self.run_worker(self._poll, exit_on_error=False)
+        run_in_worker(self.app, self._poll, group="first look at the branches")
         self.set_interval(_POLL_SECONDS, self._poll)
         self.set_interval(_RESULT_SECONDS, self._advance)
         error, self._queue.opening_error = self._queue.opening_error, None
@@ -117,9 +118,8 @@ class BranchesScreen(BaseScreen):
 
     def _load(self, *, retries: bool = False) -> None:
         self._is_loading = True
-        self._read_branches(retries=retries)
+        run_in_worker(self.app, partial(self._read_branches, retries=retries), group="branches")
 
-    @work(group="branches", exclusive=True, exit_on_error=False)
     async def _read_branches(self, *, retries: bool) -> None:
         is_first = not self._is_current
         try:
@@ -131,14 +131,15 @@ class BranchesScreen(BaseScreen):
             self._error, self._queue.has_changed = None, loaded.has_changed
             self._board.set_listing(loaded.listing, loaded.configuration)
             self._is_loading = False
-            if is_first:
+            if is_first and self.is_on_stack:
                 self._review_results.note(None, self.lockwarden.files)
         self._is_current = True
         self._draw()
         self._advance()
 
     def _advance(self) -> None:
-        if self._is_current and self._queue.request is None and self._queue.advance(self.lockwarden.setup.now()):
+        is_waiting = self.is_on_stack and self._is_current and self._queue.request is None
+        if is_waiting and self._queue.advance(self.lockwarden.setup.now()):
             self._draw()
 
     # Drawing

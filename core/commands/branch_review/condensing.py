@@ -10,12 +10,18 @@ from lockwarden.core.reports.markdown.report import render_markdown
 from lockwarden.core.reports.model.concerns import Attention, name_problem
 from lockwarden.core.reports.model.editing_commands import prefix_edits
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
-from lockwarden.core.reports.model.release_groups import Edit, group_entries, list_root_entries, summarize_roots
+from lockwarden.core.reports.model.release_groups import (
+    Edit,
+    ReleaseGroup,
+    group_entries,
+    list_root_entries,
+    summarize_roots,
+)
 from lockwarden.core.reports.model.report import ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.summary import OLD_PROBLEM, SharedConcern, Summary, summarize_run
 from lockwarden.core.reports.text.builder import build_report
-from lockwarden.core.reports.text.signers import describe_same_signer, describe_signers
+from lockwarden.core.reports.text.signers import Entries, describe_same_signer, describe_signers
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.listing.bumps import SignerChange, find_bumps
 from lockwarden.core.review.model.provider_review import ProviderReview
@@ -43,26 +49,26 @@ def condense_result(result: RunResult, checkout: BranchCheckout, withheld: Withh
         for problem in summary.problems
         if problem.concern.attention is Attention.FAILED or problem.concern.code not in expected
     ]
-    diagnostics = [item for item in report.diagnostics if _is_shown(item, expected)]
-    left_out = _describe_left_out(result, withheld)
+    rule_codes = {problem.code for problem in result.list_rule_problems()}
+    diagnostics = [item for item in report.diagnostics if item.code in rule_codes or _is_shown(item, expected)]
+    left_out, releases = _describe_left_out(result, withheld), _list_new_releases(result, summarizer)
 
     standing = _rate(result, summary, problems, expected, left_out, is_whole=withheld.is_empty)
-    unverified = _name_unverified(result, withheld)
+    unverified, note = _name_unverified(result, withheld), ""
     if standing is Standing.FAILED:
         reason, note = _name_main_problem(problems, diagnostics, Attention.FAILED), _name_commit(result, problems)
     elif standing is Standing.CONFLICT:
-        reason, note = _name_conflict(checkout), ""
+        reason, note = f"conflicts with {checkout.base.name}", _locate_conflict(checkout)
     elif left_out.new_providers:
-        reason, note = "new provider, not checked", summarize_names(left_out.new_providers, 1)
+        reason = "new provider, not checked"
     elif standing is Standing.INCOMPLETE:
-        reason, note = _name_main_problem(problems, diagnostics, Attention.INCOMPLETE), ""
+        reason = _name_main_problem(problems, diagnostics, Attention.INCOMPLETE)
     elif standing is Standing.WARNING:
-        reason, note = _join(_name_main_problem(problems, diagnostics, Attention.WARNING), unverified), ""
+        reason = _join(_name_main_problem(problems, diagnostics, Attention.WARNING), unverified)
     elif standing is Standing.UNVERIFIED:
-        reason, note = _join(_name_signers(result, summarizer, with_age=False), unverified), ""
+        reason = _join(_name_signers(releases), unverified)
     else:
-        reason = _join(_name_signers(result, summarizer, with_age=True) or _name_pass(summary), *summary.caveats)
-        note = ""
+        reason, note = _join(_name_signers(releases) or _name_pass(summary), *summary.caveats), _name_age(releases)
 
     depth = Depth.WHOLE if withheld.is_empty else Depth.METADATA
     return BranchResult(
@@ -100,6 +106,10 @@ def _is_shown(diagnostic: ReportDiagnostic, expected: set[ProblemCode]) -> bool:
     if diagnostic.severity is Severity.NOTE:
         return diagnostic.code is not None and diagnostic.code.is_incomplete and diagnostic.code not in expected
     return diagnostic.severity is Severity.ERROR or diagnostic.code not in expected
+
+
+def _rank_severity(diagnostic: ReportDiagnostic) -> int:
+    return (Severity.ERROR, Severity.WARNING, Severity.NOTE).index(diagnostic.severity)
 
 
 def _rate(
@@ -142,7 +152,7 @@ def _name_main_problem(
     for problem in problems:
         if problem.concern.attention is attention:
             return f"{problem.concern.phrase}, {OLD_PROBLEM}" if problem.is_old else problem.concern.phrase
-    codes = (item.code for item in sorted(diagnostics, key=lambda item: item.severity is not Severity.ERROR))
+    codes = (item.code for item in sorted(diagnostics, key=_rank_severity))
     return next(map(name_problem, filter(None, codes)), "a module was not verified")
 
 
@@ -155,27 +165,35 @@ def _name_commit(result: RunResult, problems: Sequence[SharedConcern]) -> str:
         for (_, hash_), commit in review.hash_commits.items()
         if hash_ in hashes
     }
-    return f"added in {summarize_names(sorted(commits), 1)}" if commits else ""
+    return f" (added in {summarize_names(sorted(commits), 1)})" if commits else ""
 
 
-def _name_conflict(checkout: BranchCheckout) -> str:
+def _locate_conflict(checkout: BranchCheckout) -> str:
     places = summarize_roots(checkout.branch.conflicts, 1)
-    return f"conflicts with {checkout.base.name}" + (f" in {places}" if places not in {"", "."} else "")
+    return "" if places in {"", "."} else f" in {places}"
 
 
-def _name_signers(result: RunResult, summarizer: EntrySummarizer, *, with_age: bool) -> str:
-    """Describe who has signed the new releases. The age is given only if there is one."""
+def _list_new_releases(result: RunResult, summarizer: EntrySummarizer) -> list[ReleaseGroup]:
     entries = (entry for review in result.reviews for entry in list_root_entries(review, summarizer=summarizer))
-    groups = [group for group in group_entries(entries) if group.key.edit in {Edit.VERSION, Edit.ADDED}]
-    others = [group for group in groups if group.signer_change is not SignerChange.SAME]
-    pairs = [(entry.review, entry.provider) for group in others or groups for entry in group.entries if entry.provider]
-    if not pairs:
+    return [group for group in group_entries(entries) if group.key.edit in {Edit.VERSION, Edit.ADDED}]
+
+
+def _list_entries(releases: Sequence[ReleaseGroup]) -> Entries:
+    return [(entry.review, entry.provider) for group in releases for entry in group.entries if entry.provider]
+
+
+def _name_signers(releases: Sequence[ReleaseGroup]) -> str:
+    """A signer that could not be compared with an earlier one is named."""
+    if others := [group for group in releases if group.signer_change is not SignerChange.SAME]:
+        return describe_signers(_list_entries(others))
+    return describe_same_signer(_list_entries(releases)) if releases else ""
+
+
+def _name_age(releases: Sequence[ReleaseGroup]) -> str:
+    if len(releases) != 1:
         return ""
-    if others:
-        return describe_signers(pairs)
-    review, provider = pairs[0]
-    ages = [bump.age for bump in find_bumps(provider, review.context) if with_age and len(groups) == 1]
-    return ", ".join(filter(None, [describe_same_signer(pairs), *ages[:1]]))
+    review, provider = _list_entries(releases)[0]
+    return next((f", {bump.age}" for bump in find_bumps(provider, review.context) if bump.age), "")
 
 
 def _name_pass(summary: Summary) -> str:
@@ -232,11 +250,11 @@ def _convert_findings(
     def complete(text: str) -> str:
         return prefix_edits(checkout.respell(str(text)), checkout.branch.switch_command)
 
-    ordered = sorted(diagnostics, key=lambda item: (item.severity is not Severity.ERROR, item.is_old))
+    ordered = sorted(diagnostics, key=lambda item: (_rank_severity(item), item.is_old))
     for item in ordered[:_MAX_FINDINGS]:
         places = summarize_names((place for place in item.locations if place.path != "."), _MAX_LOCATIONS)
         yield BranchFinding(
-            severity=Severity.ERROR if item.severity is Severity.ERROR else Severity.WARNING,
+            severity=item.severity,
             message=complete(f"{item.message}, {OLD_PROBLEM}" if item.is_old else item.message),
             notes=tuple(map(complete, filter(None, (places, *item.notes)))),
             hints=tuple(map(complete, item.hints)),

@@ -73,7 +73,7 @@ class BranchResult(Struct, frozen=True, kw_only=True):
     reason: str
     """A few words for the branch's row."""
     note: str = ""
-    """Follows the reason if there is room."""
+    """Continues the reason if there is room. It starts with its own space or comma."""
     findings: tuple[BranchFinding, ...] = ()
     left_out: LeftOut = LeftOut()
     markdown: str = ""

@@ -1,6 +1,8 @@
 """Drive a TUI session that goes through the list of branches."""
 
-from contextlib import contextmanager, nullcontext
+import sys
+from contextlib import contextmanager, redirect_stderr
+from functools import partial
 from unittest.mock import patch
 
 from fakes.driver import drive
@@ -14,7 +16,7 @@ def play(*scenarios):
     remaining = list(scenarios)
 
     def run(app):
-        app.suspend = nullcontext
+        app.suspend = partial(redirect_stderr, sys.stderr)
         code = drive(app, remaining.pop(0), size=(140, 40))
         return None if code == -1 else code
 

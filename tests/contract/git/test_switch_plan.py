@@ -1,0 +1,67 @@
+"""When the TUI may check a branch out, and that its command destroys nothing."""
+
+import pytest
+from contract.git.repositories import LOCK, WorkTree
+
+from lockwarden.core.commands.branch_review.switch_plan import plan_switch
+from lockwarden.core.values.errors import InputError
+
+REMOTE = "refs/remotes/origin/bot/aws"
+
+
+@pytest.fixture
+def work(work: WorkTree) -> WorkTree:
+    work.write(LOCK, b"old")
+    work.write(".gitignore", b"*.tfstate\n")
+    work.commit()
+    work.git("switch", "--detach")
+    work.write(LOCK, b"new")
+    work.write("terraform.tfstate", b"the branch's")
+    work.git("add", "--force", "terraform.tfstate")
+    work.commit()
+    work.git("update-ref", REMOTE, "HEAD")
+    work.git("tag", "v1")
+    work.git("switch", "main")
+    return work
+
+
+def switch(work: WorkTree, revision: str = REMOTE) -> str:
+    """Return the branch that is checked out afterwards."""
+    commit = work.repository().resolve_commit(REMOTE).id
+    work.git(*plan_switch(work.repository(), revision, commit))
+    assert work.repository().resolve_commit("HEAD").id == commit
+    return work.git("branch", "--show-current").strip()
+
+
+def test_a_remotes_branch_gets_a_local_one_which_is_used_again(work: WorkTree) -> None:
+    work.write("untracked.txt", b"notes")
+    assert switch(work) == "bot/aws"
+    work.git("switch", "main")
+    assert switch(work) == "bot/aws"
+
+
+@pytest.mark.parametrize("revision", ["v1", "refs/remotes/origin/-f"])
+def test_what_cannot_be_a_local_branch_is_detached(work: WorkTree, revision: str) -> None:
+    work.git("update-ref", "refs/remotes/origin/-f", REMOTE)
+    assert switch(work, revision) == ""
+
+
+@pytest.mark.parametrize("obstacle", ["edit", "staged file", "local branch", "moved"])
+def test_a_switch_is_refused(work: WorkTree, obstacle: str) -> None:
+    commit = work.repository().resolve_commit(REMOTE).id
+    if obstacle == "edit":
+        work.write(".gitignore", b"edited")
+    elif obstacle == "staged file":
+        work.write("new.txt", b"")
+        work.git("add", "new.txt")
+    else:
+        work.git("update-ref", REMOTE if obstacle == "moved" else "refs/heads/bot/aws", "main")
+    with pytest.raises(InputError):
+        plan_switch(work.repository(), REMOTE, commit)
+
+
+def test_an_ignored_file_is_not_overwritten(work: WorkTree) -> None:
+    work.write("terraform.tfstate", b"the user's")
+    repository = work.repository()
+    work.git(*plan_switch(repository, REMOTE, repository.resolve_commit(REMOTE).id), expected=1)
+    assert (work.folder / "terraform.tfstate").read_bytes() == b"the user's"

@@ -1,0 +1,159 @@
+"""What the list of branches checks unasked, what it checks on request, and its keys that run Git."""
+
+import pytest
+from end_to_end.support.repositories.bot_branches import push_branch, start_team
+from end_to_end.support.repositories.fix_project import PLANTED_H1, PLANTED_ZH, REMOTE_MODULE
+from end_to_end.support.repositories.rule_changes import POLICY, render_ban
+from end_to_end.support.tui.branch_list import get_results, play, select_row, wait_for_results
+
+from lockwarden.core.commands.branch_review.results import Depth, Standing
+from lockwarden.demo.world import Response
+from lockwarden.tui.screens.confirm import ConfirmScreen
+
+STRANGER = "stranger.example.test"
+
+
+@pytest.fixture
+def team(project):
+    team = start_team(project)
+    push_branch(team, "honest", lambda team: team.lock("dev", "new"))
+    return team
+
+
+def replace_in(team, path: str, old: str, new: str) -> None:
+    file = team.project.directory / path
+    file.write_text(file.read_text().replace(old, new))
+
+
+def add_strangers_root(team) -> None:
+    team.lock("third", "old")
+    replace_in(team, "third/.terraform.lock.hcl", "registry.terraform.io", STRANGER)
+    replace_in(team, "third/main.tf", "acme/widget", f"{STRANGER}/acme/widget")
+
+
+def add_module_call(team) -> None:
+    replace_in(team, "dev/main.tf", "terraform {", REMOTE_MODULE + "terraform {")
+
+
+def test_only_metadata_is_fetched_until_the_user_verifies_the_branches(team):
+    project = team.project
+    project.publish("old", "new", "newest, other key")
+    push_branch(team, "zh", lambda team: team.lock("prod", "new", PLANTED_ZH))
+    push_branch(team, "h1", lambda team: team.lock("prod", "new", PLANTED_H1))
+    push_branch(team, "key", lambda team: team.lock("prod", "newest, other key"))
+    push_branch(team, "stranger", add_strangers_root)
+    push_branch(team, "module", add_module_call)
+    push_branch(team, "denial", lambda team: project.write({POLICY: team.render_pins("old") + render_ban("3.0.0")}))
+
+    async def scenario(driver):
+        seen = len(project.server.journal.requests)
+        await driver.press("P")
+        assert await wait_for_results(driver) == {
+            **dict.fromkeys(("origin/zh", "origin/key"), Standing.FAILED),
+            **dict.fromkeys(("origin/honest", "origin/h1", "origin/module"), Standing.UNVERIFIED),
+            "origin/stranger": Standing.INCOMPLETE,
+            "origin/denial": Standing.PASSED,
+        }
+        requests = project.server.journal.requests[seen:]
+        assert [request.path for request in requests if ".zip" in request.path or "/modules/" in request.path] == []
+        assert STRANGER not in {request.host for request in requests}
+        assert get_results(driver)["origin/module"].left_out.has_modules
+
+        await driver.press("V")
+        assert "Verify 4 branches" in driver.text
+        assert STRANGER in driver.text
+        await driver.press("escape", "slash")
+        await driver.fill("unverified 1.1.0")
+        await driver.press("enter", "V", "y")
+        results = await wait_for_results(driver)
+        assert (results["origin/honest"], results["origin/h1"]) == (Standing.PASSED, Standing.FAILED)
+        assert results["origin/module"] is Standing.UNVERIFIED
+
+        await driver.press("escape")
+        await select_row(driver, "origin/h1")
+        await driver.press("y")
+        await driver.settle()
+        assert "Failed" in driver.app.clipboard
+        assert "lockwarden-branch-" not in driver.app.clipboard
+        await driver.press("q")
+
+    with play(scenario):
+        team.run()
+    assert project.lockwarden.leftovers() == []
+
+
+def test_an_outage_is_not_taken_for_a_package_that_was_left_out_and_can_be_retried(team):
+    async def scenario(driver):
+        team.project.server.serve(lambda *_: Response.from_status(403))
+        await driver.press("P")
+        assert await wait_for_results(driver) == {"origin/honest": Standing.INCOMPLETE}
+        assert get_results(driver)["origin/honest"].depth is Depth.NONE
+        team.project.publish("old", "new")
+        await driver.press("r")
+        await driver.until_shown("1 unverified")
+        await driver.press("q")
+
+    with play(scenario):
+        team.run()
+
+
+def test_offline_contacts_nothing(team):
+    async def scenario(driver):
+        await driver.press("P")
+        await wait_for_results(driver)
+        await driver.press("v")
+        assert await wait_for_results(driver) == {"origin/honest": Standing.INCOMPLETE}
+        await driver.press("q")
+
+    with play(scenario):
+        team.run("--offline", expected=3)
+    assert team.project.server.journal.requests == ()
+
+
+def test_the_worker_imports_nothing_from_the_checkout(team, tmp_path):
+    marker = tmp_path / "imported"
+    team.merge({f"{name}.py": f"open({str(marker)!r}, 'w')" for name in ("struct", "pickle", "sitecustomize")})
+
+    async def scenario(driver):
+        await driver.press("P")
+        assert await wait_for_results(driver) == {"origin/honest": Standing.UNVERIFIED}
+        await driver.press("q")
+
+    with play(scenario):
+        team.run()
+    assert not marker.exists()
+
+
+@pytest.mark.parametrize("arguments", [(), ("--branch", "origin/honest")])
+def test_fetch_finds_a_branch_and_switch_opens_its_writable_review_without_hooks(team, tmp_path, arguments):
+    remote, marker = tmp_path / "remote.git", tmp_path / "hook ran"
+    push_branch(team, "planted", lambda team: team.lock("prod", "new", PLANTED_ZH), keeps_local=True)
+    team.git("clone", "--bare", ".", str(remote))
+    team.git("branch", "-D", "planted")
+    team.git("update-ref", "-d", "refs/remotes/origin/planted")
+    team.git("config", "remote.origin.url", str(remote))
+    team.git("config", "remote.origin.fetch", "refs/heads/*:refs/remotes/origin/*")
+    team.project.write({".git/hooks/post-checkout": f"#!/bin/sh\ntouch '{marker}'\n"})
+    (team.project.directory / ".git/hooks/post-checkout").chmod(0o755)
+
+    async def in_list(driver):
+        await driver.press("P")
+        assert "origin/planted" not in await wait_for_results(driver)
+        await driver.press("f")
+        await driver.until_shown("1 failed")
+        await select_row(driver, "origin/planted")
+        await driver.press("s")
+        await driver.reach(ConfirmScreen)
+        assert team.git("branch", "--show-current").strip() == "main"
+        await driver.press("y")
+        await driver.until(lambda: driver.app.return_code is not None)
+
+    async def in_checkout(driver):
+        setup = driver.app.setup
+        assert (setup.branch, setup.is_read_only, setup.base) == (None, False, "origin/main")
+        await driver.press("q")
+
+    with play(in_list, in_checkout):
+        team.run(*arguments, expected=1)
+    assert team.git("branch", "--show-current").strip() == "planted"
+    assert not marker.exists()
