@@ -245,12 +245,11 @@ class GitHistory(Struct, frozen=True, kw_only=True):
         """Add what the roots lock at the base of a plain check. Without a commit, there is nothing to add."""
         from lockwarden.core.workspace.baseline.locked_releases import load_base_locks
 
-        path = Path(lock_file.path)
+        path, base_locks = Path(lock_file.path), None
         with suppress(GitError, ToolError):
             baseline = self.find_baselines(path, self.choose_base(path))[-1]
             base_locks = load_base_locks(baseline, (commit.id for _, commit in baseline.sides), self.second_reader)
-            return replace(context, change=replace(context.change, base_locks=base_locks, is_for_write=True))
-        return context
+        return replace(context, change=replace(context.change, base_locks=base_locks, is_for_write=True))
 
     def list_accepted_releases(
         self, address: ProviderAddress, path: Path, context: ReviewContext

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 from lockwarden.core.authentication.evidence.source_answers import Outcome
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import find_hash_row
+from lockwarden.core.review.gate.model import RefusalKind
 from lockwarden.core.review.gate.responses import has_missing_response
 from lockwarden.core.review.model.decisions import list_allowed_decisions
 from lockwarden.core.review.review import Review
@@ -37,6 +38,7 @@ _NOT_RECORDABLE = {
     Verdict.CONFIRMED: "this hash is confirmed and satisfies the policy, so it needs no approval",
 }
 _NOT_ADDED = "this hash is not in the lock file; press ⟨decide⟩ to add it before approving it"
+_NO_NEW_HASHES = "no new hashes to add for this provider"
 _KEY_CHANGED = "the signing key changed; if the publisher confirms the new one, press ⟨pin⟩ to pin it"
 _HASH_NOT_FOCUSED = "select a hash first (press ⟨right⟩)"
 _HASH_ACTIONS = frozenset({"decide", "record", "mark", "copy"})
@@ -241,9 +243,14 @@ def _explain_accept_disabled(view: View) -> str:
         return ""
     if view.provider is not None and view.provider.key_changed:
         return _KEY_CHANGED
-    if view.provider is not None and view.review is not None and view.review.find_withheld_suggestions(view.provider):
-        return "the new hashes may replace a locked package, so add them one by one"
-    return "no new hashes to add for this provider"
+    if view.provider is None or view.review is None:
+        return _NO_NEW_HASHES
+    refusal = next(iter(view.review.find_withheld_suggestions(view.provider).values()), None)
+    if refusal is None:
+        return _NO_NEW_HASHES
+    if refusal.kind in {RefusalKind.UNAPPROVED, RefusalKind.NOT_COMPARED}:
+        return refusal.message
+    return "the new hashes may replace a locked package, so add them one by one"
 
 
 def _has_new_hashes(view: View, rows: Iterable[Row]) -> bool:

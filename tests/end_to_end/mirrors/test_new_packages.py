@@ -2,13 +2,15 @@
 
 from dataclasses import replace
 from subprocess import CalledProcessError
+from types import SimpleNamespace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE
-from end_to_end.support.mirrors.company import NEW, OLD, POLICY, find_codes
+from end_to_end.support.mirrors.company import APPROVALS, NEW, OLD, POLICY, find_codes
 from end_to_end.support.mirrors.mirror_settings import configure
-from end_to_end.support.mirrors.office import ADDED, ROOT_FILES, WITHOUT_ORIGIN
+from end_to_end.support.mirrors.office import ADDED, KNOWN, ROOT_FILES, WITHOUT_ORIGIN
 from end_to_end.support.repositories.fix_project import list_codes, list_hints
+from end_to_end.support.tui.company_review import choose_latest, give_reason, open_review, select
 from fakes.git_commands import git
 
 from lockwarden.demo.mirrors import write_packed
@@ -155,6 +157,29 @@ class TestUnpublishedPlatform:
         assert "unpublished-platform" not in list_codes(office.run("check", BASE, expected=None).out)
 
 
+@pytest.mark.parametrize("is_committed", [False, True], ids=["unpublished platform", "committed mirror"])
+def test_next_build_can_be_approved_in_the_tui(office, is_committed):
+    platform = LINUX if is_committed else ADDED
+    own = office.build(platform, NEW)
+    office.build(platform)
+    if is_committed:
+        TestCommittedMirror.commit(office)
+    else:
+        office.project.commit()
+
+    async def scenario(driver):
+        await choose_latest(driver, KNOWN)
+        await give_reason(driver, "A")
+        await driver.until_shown("Write")
+        await driver.press("y")
+        await driver.until(lambda: own.h1 in office.project.lock_file.read_text())
+
+    open_review(SimpleNamespace(project=office.project, world=office.build_world()), scenario)
+    git(office.project.directory, "add", APPROVALS, POLICY)
+    git(office.project.directory, "commit", "-m", "Approve")
+    office.check()
+
+
 class TestCommittedMirror:
     @staticmethod
     def commit(office):
@@ -183,6 +208,20 @@ class TestCommittedMirror:
         assert_not_written(office, command, f"--platform={DARWIN}", expected=1)
         office.lock()
         assert "other-bytes" in find_codes(office.check(expected=1))
+
+    def test_tui_leaves_a_new_platform_to_a_command_that_compares_it(self, office):
+        office.lock(office.mirrored[OLD][DARWIN].h1)
+        self.commit(office)
+
+        async def scenario(driver):
+            await select(driver, KNOWN)
+            await driver.press("a")
+            await driver.until_shown("not compared")
+
+        open_review(SimpleNamespace(project=office.project, world=office.build_world()), scenario)
+        office.run("fix", f"--platform={LINUX}")
+        assert office.mirrored[OLD][LINUX].h1 in office.list_locked("h1")
+        office.check()
 
     def test_patch_that_the_base_locks_is_left_alone(self, office):
         own = office.build(LINUX)
