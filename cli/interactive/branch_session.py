@@ -119,11 +119,12 @@ def adapt_to_branch(
 
         return TargetPins(checkout, options, runtime)
 
-    has_every_root = checkout.to_private(checkout.own_top) in (path.absolute() for path in setup.paths)
+    has_every_root = checkout.to_private(checkout.own_top) in (path.resolve() for path in setup.paths)
     opened = OpenBranch(
         branch=checkout.branch,
         base=checkout.base,
         is_from_list=is_from_list,
+        is_limited_to_change=options.affected_only,
         stands_for_branch=has_every_root and not checkout.has_named_base,
         open_pins=None if setup.programs is None else open_pins,
     )

@@ -59,5 +59,19 @@ class BranchLine(Widget):
             way_back = ""
         name = render_plain(branch.name).plain
         name = shorten_middle(name, max(1, width - measure_width(version + way_back)))
+        room = width - measure_width(name + version + way_back)
+        version += next((text for text in self._list_descriptions() if measure_width(text) <= room), "")
         gap = " " * (width - measure_width(name + version + way_back))
         return Content.assemble((name, "bold $text-accent"), version, gap, (way_back, "$text-muted"))
+
+    def _list_descriptions(self) -> tuple[str, ...]:
+        """Return ways to say which files and which of their entries are shown, longest first."""
+        branch = self._opened.branch
+        scope = "changed providers only" if self._opened.is_limited_to_change else "all providers"
+        if not branch.is_merged:
+            states = ("merge not confirmed, showing the branch's own commit", "not merged")
+        elif branch.is_behind:
+            states = (f"behind {render_plain(branch.base).plain}, showing the merge", "behind")
+        else:
+            return (f" · {scope}",)
+        return *(f" · {state} · {scope}" for state in states), f" · {states[-1]}"

@@ -31,6 +31,8 @@ class OpenBranch(Struct, frozen=True, kw_only=True):
     branch: ReviewedBranch
     base: Commit
     is_from_list: bool = False
+    is_limited_to_change: bool = False
+    """Whether the review leaves out the roots and the entries that the branch does not change."""
     stands_for_branch: bool = False
     """Whether the review has every root and the usual base, so that the list may show its result."""
     open_pins: Callable[[], TargetPins] | None = None

@@ -71,6 +71,46 @@ def test_quitting_in_a_branch_keeps_the_checkouts_failure(team, is_planted_here,
     assert ("In your checkout" in result.out) is is_planted_here
 
 
+@pytest.mark.parametrize(("before", "after", "expected"), [((), (PLANTED_H1,), 1), ((PLANTED_H1,), (), 0)])
+def test_quitting_in_a_branch_uses_the_checkouts_current_result(team, before, after, expected):
+    team.lock("dev", "old", *before)
+
+    async def in_checkout(driver):
+        await driver.press("P")
+        await open_row(driver, "origin/honest")
+
+    async def in_branch(driver):
+        team.lock("dev", "old", *after)
+        await driver.press("q")
+
+    with play(in_checkout, in_branch):
+        team.run(expected=expected)
+
+
+def test_a_review_names_a_conflict_and_its_scope(team):
+    team.project.publish("old", "new", "newest")
+    team.lock("dev", "newest")
+    team.merge()
+
+    async def scenario(driver):
+        await driver.until_shown("Incomplete", "conflicts with origin/main", "changed providers only")
+        await driver.press("q")
+
+    with play(scenario):
+        team.run("--branch", "origin/honest", expected=3)
+
+
+def test_a_branch_that_affects_no_root_opens_and_passes(team):
+    push_branch(team, "docs", lambda team: team.project.write({"README.md": "words"}))
+
+    async def scenario(driver):
+        await driver.until_shown("affects no root")
+        await driver.press("q")
+
+    with play(scenario):
+        team.run("--branch", "origin/docs")
+
+
 def test_a_full_disk_while_a_branch_opens_ends_neither_the_session_nor_an_earlier_write(team):
     team.lock("dev", "old", PLANTED_H1)
 
