@@ -18,6 +18,7 @@ from lockwarden.core.reports.model.findings import collect_run_findings
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.controllers.completion import complete_review
 from lockwarden.tui.render.run_result import build_run_result
+from lockwarden.tui.review.header import describe_remaining_work
 from lockwarden.tui.state.ports import LoadRequest
 from lockwarden.tui.state.reloading import apply_load
 
@@ -81,6 +82,23 @@ def test_reload_keeps_the_note_about_a_restored_entry(team):
     team.merge()
     team.git("revert", "--no-edit", "HEAD")
     assert_reload_keeps(team, "entry-restored", f"--source={mirror}")
+
+
+def test_error_that_may_be_excused_does_not_look_final(team):
+    team.merge({POLICY: render_ban("1.0.0")})
+    team.project.write({POLICY: "# No rules\n"})
+    team.project.commit()
+
+    def run_app(app_options):
+        setup = build_app(app_options).setup
+        weighed = audit_in_tui_state(setup)
+        loaded = asyncio.run(setup.load(LoadRequest(base=setup.base), lambda _: None))
+        assert describe_remaining_work(apply_load(weighed, loaded, setup.settings_for))
+        assert not describe_remaining_work(weighed)
+        return int(weighed.exit_code)
+
+    with patch.multiple("lockwarden.cli.interactive.review", is_interactive=lambda: True, run_app=run_app):
+        team.run()
 
 
 def test_row_of_a_possible_root_follows_its_edits(team):
