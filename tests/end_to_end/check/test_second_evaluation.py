@@ -44,7 +44,8 @@ def run_job(team, *options, expected):
 class TestNewMirror:
     def test_is_not_contacted(self, project):
         team = start_branch(project, UNUSED_BAN)
-        commit(team, {POLICY: UNUSED_BAN + MIRROR})
+        without_mirror = 'sources {\nproviders = ["registry.terraform.io/corp/*"]\nin_house = true\n}\n'
+        commit(team, {POLICY: UNUSED_BAN + MIRROR + without_mirror})
         assert run_job(team, expected=0)[1] == {"registry"}
 
     def test_hides_no_denied_release(self, project):
