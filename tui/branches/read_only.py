@@ -14,7 +14,7 @@ from lockwarden.tui.state.branch_queue import OpenBranch
 _WRITING_ACTIONS: Final = {
     "review": (
         *("decide", "accept", "accept_all", "mark", "record", "write"),
-        *("fix", "versions", "trust", "deny", "restore", "resolve", "edit", "export"),
+        *("fix", "versions", "trust", "deny", "restore", "resolve", "edit", "export", "commit"),
     ),
     "keys": ("trust", "unpin", "deny", "export"),
     "sources": ("trust",),
@@ -22,6 +22,7 @@ _WRITING_ACTIONS: Final = {
     "modules": ("accept", "accept_all", "pin", "pin_all"),
 }
 _WRITING_BINDINGS: Final = frozenset(f"{screen}.{name}" for screen, names in _WRITING_ACTIONS.items() for name in names)
+_PIN_BINDINGS: Final = frozenset({"review.trust", "keys.trust"})
 _BASE_BINDINGS: Final = frozenset({"review.base", "review.compare_branch"})
 _MIN_NAME_WIDTH: Final = 30
 
@@ -33,6 +34,9 @@ def is_writing(binding_id: str | None) -> bool:
 def explain_refusal(binding_id: str | None, opened: OpenBranch | None) -> str:
     """Return why a key does nothing in a branch's review, or an empty string."""
     if opened is None:
+        return ""
+    # A pin belongs on a branch of its own, which needs no checkout.
+    if binding_id in _PIN_BINDINGS and opened.open_pins is not None:
         return ""
     if is_writing(binding_id):
         return f"this review writes nothing. To edit the branch, run `{opened.branch.switch_command}`"

@@ -12,6 +12,7 @@ from textual.content import Content
 
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
 from lockwarden.core.authentication.keys.signing_keys import KeySeen
+from lockwarden.core.commands.committing.model import TargetPin
 from lockwarden.core.review.editing.propagation import is_same_entry
 from lockwarden.core.review.editing.recording import build_approval
 from lockwarden.core.review.editing.stale_rows import are_rows_unchanged, build_hash_keys
@@ -35,6 +36,9 @@ from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
 from lockwarden.core.values.text.amounts import summarize_names
 from lockwarden.core.values.urls.tokens import hide_url_tokens
+from lockwarden.tui.branches.read_only import explain_refusal
+from lockwarden.tui.commits.flow import CommitFlow
+from lockwarden.tui.commits.target_pin import list_target_providers, prepare_target_pin
 from lockwarden.tui.controllers.key_files import load_signing_key
 from lockwarden.tui.controllers.policy_edits import propose_denial, propose_pin, propose_unpinning
 from lockwarden.tui.render.hints import expand_keys
@@ -97,23 +101,33 @@ class PolicyController:
         policies = dict.fromkeys(review.context.policy for review in users)
         warning = next(filter(None, (build_trust_warning(policy, use) for policy in policies)), "")
 
-        form = self.get_pin_form(use.key.fingerprint)
+        form, branch = self.get_pin_form(use.key.fingerprint), self._app.setup.branch
 
         def on_dismiss(patterns: tuple[ProviderPattern, ...] | None) -> None:
             if patterns:
                 reviews = [review for review in users if _locks_any(review, patterns)] or users
-                self.pin_key(use.key, patterns, reviews, warning=warning, reason=form.reason)
+                if branch is None:
+                    self.pin_key(use.key, patterns, reviews, warning=warning, reason=form.reason)
+                else:
+                    pin = TargetPin(use.key, patterns, form.reason)
+                    prepare = prepare_target_pin(branch, self._app.files, pin, reviews, warning)
+                    CommitFlow(self._host, self._app).start(prepare)
 
         title = f"Pin key {format_fingerprint(use.key.fingerprint)} for which providers?"
         if comparison is not None:
             title = "If the publisher confirms the fingerprint, pin it for which providers?"
         addresses = tuple(signed or offered)
         unselected = [address for address in addresses if only not in {None, address}]
+        if branch is not None:
+            unselected += set(addresses) - list_target_providers(self._app.files)
         dialog = PinScreen(title, addresses, use, form, warning=warning, unselected=unselected, evidence=comparison)
         self._host.push_screen(dialog, on_dismiss)
 
     def trust_missing_key(self, address: ProviderAddress, version: Version) -> None:
         """Prompt for the key that the registry lacks. Then preview its export together with its pin."""
+        if refusal := explain_refusal("review.write", self._app.setup.branch):
+            self._app.show_message(refusal, waits_for_key=True)
+            return
         reviews = self._select_reviews(
             lambda provider: (provider.address, provider.entry.version) == (address, version)
         )

@@ -295,11 +295,13 @@ class KeyTab(Vertical):
     def action_trust(self) -> None:
         """Pin the selected key in the policy."""
         item = self._listing.find(self._list.cursor)
+        # In a branch's review, such a pin is the author's. The user can still give the target one of their own.
+        is_checked_out = self._app.setup.branch is None
         if self._is_early_key:
             self._app.show_message(_STILL_AUDITING)
         elif isinstance(item, ListedKey) and item.is_denied:
             self._app.show_message("this key is denied, and a pin does not override that")
-        elif isinstance(item, ListedKey) and all(scope.awaits_merge for scope in item.scopes):
+        elif isinstance(item, ListedKey) and is_checked_out and all(scope.awaits_merge for scope in item.scopes):
             self._app.show_message(f"this key is already {AWAITS_MERGE}")
         elif isinstance(item, UnknownIssuer) and not item.offered:
             self._app.policy_controller.trust_missing_key(item.address, item.version)
