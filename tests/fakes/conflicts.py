@@ -95,6 +95,9 @@ class ConflictsInMemory:
         review = self._review(parse_lock_file(after, path=conflict.path, second_reader=SECOND_READER))
         return ResolvedFile(resolution=resolution, after=after, review=review)
 
+    def forget_configurations(self):
+        pass
+
     def settle(self, files):
         return list(files)
 

@@ -7,10 +7,10 @@ from typing import Final, NamedTuple
 from textual.content import Content
 
 from lockwarden.core.authentication.keys.signing_keys import KeySeen
+from lockwarden.core.review.hints.newer_pins import name_branch_with_pin
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses, list_signer_fingerprints
-from lockwarden.core.review.signers.newer_pins import name_branch_with_pin
 from lockwarden.core.review.signers.trusted_keys import KeyKind, KeyStanding, get_key_standing, get_locked_standing
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.values import Severity

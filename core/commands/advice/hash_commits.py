@@ -53,7 +53,7 @@ def find_adding_commits(hashes: Iterable[LockedHash], finder: ContextFinder) -> 
                 repositories[repository.root] = repository
                 wanted[repository.root] |= {item: LockedHashAt(git_path, item.address, item.hash) for item in items}
 
-    commits = {}
+    commits: dict[LockedHash, HashCommit] = {}
     for root, located in wanted.items():
         with suppress(GitError, ToolError):
             found = find_hash_commits(repositories[root].git, set(located.values()))

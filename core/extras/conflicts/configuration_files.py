@@ -31,6 +31,7 @@ from lockwarden.core.values.constraint_edits import text_allows
 from lockwarden.core.values.errors import GitError, LockFileError, ToolError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
+from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_bytes
 from lockwarden.core.workspace.git.listing import BASE
 
 type Objections = Mapping[str, str]
@@ -40,11 +41,8 @@ type Objections = Mapping[str, str]
 class ConflictedConfiguration:
     """The files in conflict that the roots of one lock file read. Methods block."""
 
-    def __init__(
-        self, conflict: ConflictedLockFile, finder: ContextFinder, has_conflict: Callable[[Path], bool]
-    ) -> None:
-        """`has_conflict` says whether another lock file is in conflict."""
-        self._conflict, self._finder, self._has_conflict = conflict, finder, has_conflict
+    def __init__(self, conflict: ConflictedLockFile, finder: ContextFinder) -> None:
+        self._conflict, self._finder = conflict, finder
         self._model, self._files = finder.get_model(), ConstraintFiles(finder)
         required = self._model.read_for_lock_file(Path(conflict.path), conflict.client)
         self._first_lines = {self._resolve(item.path): item.line for item in required.conflicts}
@@ -98,7 +96,8 @@ class ConflictedConfiguration:
 
     def _plan_edit(self, path: Path, required: ConfigurationRequirements, resolution: Resolution) -> LineEdit:
         conflict = self._mergeable[path]
-        from_theirs, constraints = [], []
+        from_theirs = []
+        constraints: list[tuple[ProviderAddress, str]] = []
         for line in conflict.lines:
             requirements = self._find_requirements(required, path, line)
             addresses = {item.get_address(self._conflict.client) for item in requirements}
@@ -110,8 +109,12 @@ class ConflictedConfiguration:
             constraints += ((address, line.theirs if side == THEIRS else line.ours) for address in either)
 
         lock_files = set()
-        for lock_file in self._iter_readers(path):
-            if self._has_conflict(lock_file):
+        # Hundreds of roots may read the file, and each of them asks.
+        readers = self._finder.reads.read_once(
+            (LineEdit, path), lambda: {lock_file: _has_markers(lock_file) for lock_file in self._iter_readers(path)}
+        )
+        for lock_file, is_conflicted in readers.items():
+            if is_conflicted:
                 lock_files.add(str(lock_file))
             else:
                 self._require_allowed(lock_file, constraints)
@@ -157,10 +160,19 @@ class ConflictedConfiguration:
         self, required: ConfigurationRequirements, path: Path, line: VersionLine
     ) -> list[ProviderRequirement]:
         named = (item for item in required.requirements if item.local_name == line.local_name and not item.is_remote)
-        return [item for item in named if item.constraints == {line.ours} and self._resolve(item.path) == path]
+        return [
+            item for item in named if item.constraints == frozenset({line.ours}) and self._resolve(item.path) == path
+        ]
 
     def _resolve(self, path: str) -> Path:
         return self._model.files.resolve(Path(path))
+
+
+def _has_markers(lock_file: Path) -> bool:
+    try:
+        return b"\n<<<<<<<" in b"\n" + read_lock_file_bytes(lock_file)
+    except LockFileError:
+        return False
 
 
 def _find_winner(line: VersionLine, addresses: set[ProviderAddress], resolution: Resolution) -> str:
@@ -184,7 +196,7 @@ def find_disagreements(files: Sequence[ResolvedFile]) -> Objections:
     """Object to each edit unless every conflicted root that reads its file is written with the same edit."""
     writable = {os.path.realpath(file.path): file for file in files if file.after is not None}
     objections = {}
-    for edit in (edit for file in writable.values() for edit in file.edits):
+    for edit in dict.fromkeys(edit for file in writable.values() for edit in file.edits):
         for path in sorted(edit.lock_files):
             root = format_root(os.path.relpath(path))
             if path not in writable:

@@ -35,6 +35,11 @@ class ConflictFilesOnDisk:
         self._options, self._runtime, self._finder = options, runtime, finder
         self._cache_refresh = cache_refresh
 
+    def forget_configurations(self) -> None:
+        from lockwarden.core.extras.conflicts.loading import read_configurations_again
+
+        self._finder = read_configurations_again(self._finder, {})
+
     def find(self, path: Path) -> ConflictedLockFile | None:
         """Return the conflict in a lock file, or None if it has none."""
         from lockwarden.core.extras.conflicts.loading import find_conflict

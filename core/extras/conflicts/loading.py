@@ -144,7 +144,7 @@ def resolve_lock_file(
     resolve = partial(_resolve_entries, conflict, reviews, choices, options, evaluators)
     if finder.configurations is None:
         return resolve(finder)
-    configuration = ConflictedConfiguration(conflict, finder, partial(_has_conflict, finder))
+    configuration = ConflictedConfiguration(conflict, finder)
     if not configuration.read(objections):
         return replace(resolve(finder), editor_conflicts=tuple(configuration.left))
 
@@ -159,18 +159,19 @@ def resolve_lock_file(
         return resolve_lock_file(conflict, reviews, choices, options, finder, evaluators, objections)
 
     # 3. Record and check the constraints as they will be written.
-    checker = copy(finder.configurations)
-    checker.model = checker.model.with_contents({Path(os.path.realpath(edit.path)): edit.after for edit in edits})
-    resolved = resolve(replace(finder, configurations=checker), deciding)
+    contents = {Path(os.path.realpath(edit.path)): edit.after for edit in edits}
+    resolved = resolve(read_configurations_again(finder, contents), deciding)
     written = () if resolved.after is None else tuple(edits)
     return replace(resolved, edits=written, editor_conflicts=tuple(configuration.left))
 
 
-def _has_conflict(finder: ContextFinder, path: Path) -> bool:
-    try:
-        return find_conflict(path, finder.second_reader, repositories=finder.repositories) is not None
-    except LockFileError:
-        return False
+def read_configurations_again(finder: ContextFinder, contents: Mapping[Path, bytes]) -> ContextFinder:
+    """Return a finder that has read no configuration yet, and that finds `contents` at those real paths."""
+    if finder.configurations is None:
+        return finder
+    checker = copy(finder.configurations)
+    checker.model = checker.model.with_contents(contents)
+    return replace(finder, configurations=checker, model=checker.model)
 
 
 def _resolve_entries(

@@ -124,7 +124,9 @@ class AnswerJson(Struct, frozen=True, kw_only=True):
             status=item.status,
             lock_files=[
                 LockedInJson(
-                    path=file.path, line=file.line, added_in=file.commit and CommitJson.from_model(file.commit)
+                    path=file.path,
+                    line=file.line,
+                    added_in=None if file.commit is None else CommitJson.from_model(file.commit),
                 )
                 for file in files
             ],

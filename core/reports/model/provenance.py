@@ -14,13 +14,13 @@ from lockwarden.core.authentication.evidence.observations import ComputedLocally
 from lockwarden.core.authentication.evidence.source_answers import SourceResult
 from lockwarden.core.reports.model.findings import Finding, collect_provider_findings, convert_to_finding, rank_finding
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
+from lockwarden.core.review.hints.newer_pins import name_branch_with_pin
 from lockwarden.core.review.model.hash_commits import HashCommit
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.runs.one_release import concerns_providers
 from lockwarden.core.review.signers.key_use import collect_key_uses
-from lockwarden.core.review.signers.newer_pins import name_branch_with_pin
 from lockwarden.core.review.signers.trusted_keys import KeyKind, KeyStanding, get_key_standing, get_locked_standing
 from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.trust.approvals.model import Approval

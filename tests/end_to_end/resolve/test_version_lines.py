@@ -101,3 +101,26 @@ def test_tui_writes_and_reverts_the_line_with_both_roots(project: Project) -> No
         assert read_shared(project) == before
 
     repository.open(scenario)
+
+
+def test_tui_goes_on_once_the_editor_has_resolved_the_line(project: Project) -> None:
+    repository = start_bumps(project, ours=("new", ">= 1.1.0, != 1.2.0"))
+
+    async def scenario(d: Driver) -> None:
+        await d.press("m")
+        await d.until_shown("needs an editor", "cannot write")
+        project.write({SHARED: require_widget(THEIRS[1])})
+        await d.press("r")
+        await d.until_shown("to preview and write")
+        assert "needs an editor" not in d.prose
+
+    repository.open(scenario)
+
+
+def test_roots_that_select_different_sides_leave_the_line(project: Project) -> None:
+    start_bumps(project)
+    project.write({"dev/limit.tf": require_widget("< 2.0.0")})
+    before = read_shared(project)
+    output = project.run("resolve", "--platform=auto", "-r", "--write", expected=1).out
+    assert "does not select the same side" in output
+    assert read_shared(project) == before

@@ -6,7 +6,7 @@ from builders.review_contexts import build_context
 from fakes.repositories import WIDGET, pin
 
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.signers.newer_pins import name_branch_with_pin
+from lockwarden.core.review.hints.newer_pins import name_branch_with_pin
 from lockwarden.core.trust.policy.read import read_policy
 
 OLD, NEW, STRANGER = "A" * 40, "B" * 40, "C" * 40
