@@ -18,8 +18,10 @@ class ReviewResults:
     def __init__(self, screen: BaseScreen, queue: BranchQueue, on_recorded: Callable[[], None]) -> None:
         self._screen, self._queue, self._on_recorded = screen, queue, on_recorded
 
-    def note(self, _: Files | None, files: Files) -> None:
+    def note(self, previous: Files | None, files: Files) -> None:
         setup = self._screen.lockwarden.setup
+        if previous is not None and previous.progress.running and not files.progress.running:
+            self._queue.board.note_downloads()
         # Quitting cancels the audit, which says nothing new about the branch.
         if setup.branch is not None and self._queue.request is None and _has_final_result(files, setup):
             record = partial(self._record, files, setup.branch)

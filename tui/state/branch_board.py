@@ -124,9 +124,21 @@ class BranchBoard:
 
     def _store(self, tip: _Tip, new: Judged) -> None:
         old = self._judged.get(tip)
+        if old is not None and new.was_full:
+            self._retry_sharing(tip, _list_missing_packages(old))
         if old is not None and self._is_current(old) and (not self._is_current(new) or _outweighs(old, new)):
             new = old._replace(renews_at=new.renews_at) if old.renews_at <= new.checked_at else old
         self._judged[tip] = new
+
+    def note_downloads(self) -> None:
+        """An audit has ended behind the list, and may have cached what a branch lacks."""
+        self._to_retry.update(tip for tip, judged in self._judged.items() if _list_missing_packages(judged))
+
+    def _retry_sharing(self, verified: _Tip, packages: frozenset[str]) -> None:
+        """The packages are cached now, so the other branches that need them can get further without a download."""
+        for tip, judged in self._judged.items():
+            if tip != verified and not packages.isdisjoint(_list_missing_packages(judged)):
+                self._to_retry.add(tip)
 
     # The user's requests
 
@@ -223,6 +235,10 @@ class BranchBoard:
 
 def _identify(branch: ListedBranch) -> _Tip:
     return branch.ref, branch.commit
+
+
+def _list_missing_packages(judged: Judged) -> frozenset[str]:
+    return judged.outcome.left_out.packages if isinstance(judged.outcome, BranchResult) else frozenset()
 
 
 def _outweighs(old: Judged, new: Judged) -> bool:

@@ -10,8 +10,9 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Connections
     ProblemCode.OFFLINE: ProblemDescription(
         "offline",
-        "Lockwarden skipped a network request because `--offline` is set.",
-        "Run the check without `--offline`.",
+        "Lockwarden skipped a network request because `--offline` is set, or because the TUI's list of branches "
+        "downloads no package unasked.",
+        "Run the check without `--offline`. In the list of branches, verify the branch fully.",
     ),
     ProblemCode.DNS_FAILURE: ProblemDescription(
         "DNS lookup failed",

@@ -6,7 +6,7 @@ from unittest.mock import patch
 import pytest
 from end_to_end.support.repositories.bot_branches import push_branch, start_team, take_snapshot
 from end_to_end.support.repositories.fix_project import PLANTED_H1
-from end_to_end.support.tui.branch_list import open_row, play, select_row, wait_for_results
+from end_to_end.support.tui.branch_list import get_results, open_row, play, select_row, wait_for_results
 from end_to_end.support.tui.hint_following import confirm
 
 from lockwarden.core.commands.branch_review.results import Standing
@@ -31,16 +31,17 @@ def test_a_review_updates_its_row_and_a_moved_target_is_judged_again_from_the_ca
 
     async def in_planted(driver):
         await driver.press("escape")
-        await driver.until_shown("✗ a hash matches no package", "1 failed", "1 unverified")
+        await driver.until_shown("✗ a hash matches no package", "1 failed", "1 passed")
         await driver.press("escape")
 
     async def back_in_checkout(driver):
         assert driver.app.setup.branch is None
         await driver.press("P")
-        await driver.until_shown("1 failed", "1 unverified")
+        await driver.until_shown("1 failed", "1 passed")
         downloads = team.project.list_downloads()
         moved = team.git("commit-tree", "-p", "main", "-m", "Later", "main^{tree}").strip()
         team.git("update-ref", "refs/remotes/origin/main", moved)
+        await driver.until(lambda: all(result and result.base.id == moved for result in get_results(driver).values()))
         await driver.until_shown("1 failed", "1 passed")
         assert team.project.list_downloads() == downloads
         await driver.press("q")

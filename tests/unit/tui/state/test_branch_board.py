@@ -39,8 +39,8 @@ def make_listing(*names, main="m1", commit="c1", unreadable=()):
     return BranchListing(branches=branches, tips={MAIN: main}, targets=frozenset({main}))
 
 
-def make_result(standing, depth, main="m1"):
-    left_out = LeftOut(packages=frozenset({"h1:one"})) if depth is Depth.METADATA else LeftOut()
+def make_result(standing, depth, main="m1", package="h1:one"):
+    left_out = LeftOut(packages=frozenset({package})) if depth is Depth.METADATA else LeftOut()
     base = Commit(id=main, name="main", ref=MAIN)
     return BranchResult(standing=standing, depth=depth, reason="", left_out=left_out, base=base)
 
@@ -48,7 +48,7 @@ def make_result(standing, depth, main="m1"):
 PASSED = make_result(Standing.PASSED, Depth.WHOLE)
 UNVERIFIED = make_result(Standing.UNVERIFIED, Depth.METADATA)
 FALSE_H1 = make_result(Standing.FAILED, Depth.WHOLE)
-NEW_KEY = make_result(Standing.FAILED, Depth.METADATA)
+NEW_KEY = make_result(Standing.FAILED, Depth.METADATA, package="h1:two")
 OUTAGE = make_result(Standing.INCOMPLETE, Depth.NONE)
 
 
@@ -159,6 +159,16 @@ def test_verifying_all_leaves_out_what_has_failed_or_was_checked_in_full():
     assert run_jobs(board, PASSED) == "Bd"
 
 
+def test_a_verification_renews_the_branches_that_need_the_same_packages():
+    board = make_board(*"abc")
+    for outcome in (UNVERIFIED, NEW_KEY, UNVERIFIED):
+        board.receive(board.start_job("", NOW), outcome, NOW)
+    board.request_verification(board.branches[:1])
+    assert run_jobs(board, PASSED) == "Ac"
+    board.note_downloads()
+    assert run_jobs(board, NEW_KEY) == "b"
+
+
 def test_a_verification_is_not_carried_over_to_a_new_commit():
     board = make_board("a")
     board.request_verification(board.branches)
@@ -181,7 +191,7 @@ def test_a_stopped_verification_keeps_the_earlier_results():
 
 def test_a_retry_repeats_the_failed_requests_at_their_depth_and_the_selected_branch():
     board = make_board(*"abcd")
-    for outcome in (OUTAGE, UNVERIFIED, UNVERIFIED, UNVERIFIED):
+    for outcome in (OUTAGE, UNVERIFIED, NEW_KEY, NEW_KEY):
         board.receive(board.start_job("", NOW), outcome, NOW)
     board.request_verification([board.branches[1]])
     run_jobs(board, OUTAGE)
