@@ -160,6 +160,20 @@ def test_a_shallow_clone_without_the_fork_point_is_incomplete(team, tmp_path, op
     run(*arguments, folder=tmp_path / "shallow", expected=0)
 
 
+def test_a_partial_clone_is_incomplete_if_the_merge_needs_a_missing_file(team, tmp_path):
+    lines = ["-\n"] * 9
+    team.merge({"notes.txt": "".join(lines)})
+    push_branch(team, "bot", lambda team: team.project.write({"notes.txt": "".join(["a\n", *lines])}), keeps_local=True)
+    team.merge({"notes.txt": "".join([*lines, "b\n"])})
+    team.git("config", "uploadpack.allowFilter", "true")
+    git(tmp_path, "clone", "--filter=blob:none", team.project.directory.as_uri(), "partial")
+    clone, run = tmp_path / "partial", team.project.lockwarden.run
+
+    assert list_codes(run("check", "--branch", BOT, folder=clone, expected=3).out) == ["branch-not-merged"]
+    git(clone, "fetch", "--refetch", "--no-filter")
+    run("check", "--branch", BOT, folder=clone, expected=0)
+
+
 def test_a_hint_merges_first_and_then_repairs_the_merge(team):
     push_branch(team, "bot", upgrade)
     team.merge(EXCLUDES_NEW)

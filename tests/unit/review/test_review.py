@@ -305,3 +305,12 @@ def test_blocking_statuses() -> None:
         ReviewStatus.UNWRITTEN,
         ReviewStatus.FINDINGS,
     }
+
+
+def test_a_skipped_entry_has_no_result() -> None:
+    pending = review(OWN)
+
+    skipping = pending.skip({ADDRESS})
+
+    assert (skipping.providers, skipping.skipped) == ((), tuple(pending.lock_file.entries))
+    assert pending.skip(()) is pending

@@ -17,7 +17,7 @@ _OPERATION: Final = "merge the branch"
 _USER_VARIABLES: Final = frozenset({"HOME", "XDG_CONFIG_HOME", "GIT_CONFIG_GLOBAL", "GIT_CONFIG_SYSTEM"})
 _NO_SYSTEM_FILES: Final = {"GIT_CONFIG_NOSYSTEM": "1", "GIT_ATTR_NOSYSTEM": "1"}
 _CONFLICT_EXIT_CODE: Final = 1
-_USAGE_ERRORS: Final = ("usage: git merge-tree", "unknown rev --write-tree")
+_USAGE: Final = "usage: git merge-tree"
 """What Git before 2.38 prints for `merge-tree --write-tree`."""
 
 
@@ -82,7 +82,7 @@ def _read_tree_id(git: Git, commit: str) -> str:
 
 
 def _explain_failure(git: Git, result: GitOutput) -> GitError:
-    if any(marker in result.stderr for marker in _USAGE_ERRORS):
+    if _USAGE in result.stderr:
         return GitError(
             "this version of Git cannot merge without a checkout", code="old-git", hint="install Git 2.38 or newer"
         )
