@@ -80,7 +80,7 @@ def render_preview(plan: CommitPlan, notice: str, width: int, *, is_unfolded: bo
 def _name_rules_branch(rules: RulesBranch) -> str:
     if rules.exists:
         return f"Already made: the branch {rules.name}, from {rules.target.name}"
-    return f"On the new branch {rules.name}, from {rules.target.name}"
+    return f"To merge first: the new branch {rules.name}, from {rules.target.name}"
 
 
 def _render_edits(rules: RulesBranch) -> Iterator[Content]:
@@ -137,7 +137,7 @@ def _list_notes(plan: CommitPlan) -> Iterator[str]:
     if plan.rules_branch is not None and not plan.commits:
         yield "No commit hook runs for it. Your working tree, index and HEAD stay as they are."
     elif plan.rules_branch is not None:
-        yield "Merge 1 first, as CI uses the target's rules. No commit hook runs for it."
+        yield "CI uses the target's rules, so 1 must merge first. It runs no commit hook."
     elif len(plan.commits) > 1:
         yield "The rules are committed first, as the hook applies those of HEAD."
     if plan.left_out:

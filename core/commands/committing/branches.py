@@ -19,7 +19,7 @@ from lockwarden.core.workspace.git.topic_branches import list_branch_tips
 HEADS: Final = "refs/heads/"
 _OPERATION: Final = "read the branches"
 _MAX_NAME_WORDS: Final = 6
-_FILLER_WORDS: Final = re.compile(r" from \S+| in \S+( roots)?$| (to|the|of|for|key)(?= )")
+_FILLER_WORDS: Final = re.compile(r", and .*| from \S+| in \S+( roots)?$| (to|the|of|for|key)(?= )")
 _INVALID_NAME: Final = re.compile(r"[\x00-\x20\x7f~^:?*\[\\]|\.\.|@\{|//|(^|/)\.|\.lock(/|$)|^[-+/]|[/.]$|^(@|HEAD)$")
 """See git-check-ref-format(1). A name that starts with `+` would force its push."""
 

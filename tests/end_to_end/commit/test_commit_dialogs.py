@@ -10,6 +10,8 @@ from lockwarden.cli.interactive.read_only import make_read_only
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.commits.screens import CommitForm, CommitResultScreen, CommitScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen
+from lockwarden.tui.state.commit_offer import decide_offer
+from lockwarden.tui.state.files import Freshness
 
 
 def open_tui(team, scenario, *, adapt=lambda setup: setup, **flags):
@@ -80,6 +82,20 @@ def test_named_base_only_shows_the_commands_if_the_branch_could_bring_a_hook(tea
         assert d.screen.commands == ("git add -u dev/.terraform.lock.hcl && git commit",)
 
     open_tui(team, scenario, base="origin/main")
+
+
+def test_key_waits_for_a_current_audit_and_for_unsaved_decisions(team):
+    team.lock("dev", "new")
+
+    async def scenario(d):
+        files, overview = d.app.files, d.view.overview
+        assert decide_offer(files, overview).request is not None
+        for freshness in (Freshness.RELOADING, Freshness.OUT_OF_DATE):
+            assert decide_offer(replace(files, freshness=freshness), overview).request is None
+        await d.press("l", "space", "S")
+        assert "unsaved" in d.message
+
+    open_tui(team, scenario)
 
 
 def test_read_only_session_never_commits(team):

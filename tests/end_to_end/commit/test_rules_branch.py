@@ -4,8 +4,9 @@ import subprocess
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
+from end_to_end.support.repositories.fix_project import PLANTED_ZH
 from end_to_end.support.repositories.rule_changes import APPROVALS, MAIN, POLICY
-from end_to_end.support.tui.committing import add_hook, list_files, plan, run
+from end_to_end.support.tui.committing import add_hook, find_offer, list_files, plan, run
 
 from lockwarden.core.commands.committing.branches import list_pushes
 from lockwarden.core.commands.committing.model import CommitChoices, FileEdit, Progress, Target
@@ -80,6 +81,26 @@ def test_rotation_on_main_leads_to_two_green_jobs(team, is_staged):
     team.git("switch", planned.new_branch)
     team.git("merge", "--no-edit", MAIN)
     run_job(team)
+
+
+def test_key_file_goes_with_the_pin_but_the_module_lock_does_not(team):
+    start_bot_branch(team)
+    key_file = f".lockwarden/keys/{team.fingerprint(ROTATED)}.asc"
+    block = team.render_pins(ROTATED).replace("}", f'public_key = "{key_file}"\n}}')
+    armor = team.project.releases[ROTATED].offered[0].armor
+    team.project.write({POLICY: read_policy(team) + block, key_file: armor, ".lockwarden/modules.hcl": ""})
+    planned = plan(team)
+    run(team, planned)
+    assert list_files(team, planned.rules_branch.name) == [POLICY, key_file]
+    assert list_files(team, "bot") == [POLICY, key_file, ".lockwarden/modules.hcl"]
+
+
+@pytest.mark.parametrize("options", [(), ("--base", "origin/main")], ids=["chosen base", "named base"])
+def test_pin_does_not_excuse_a_planted_hash(team, options):
+    start_bot_branch(team, TRUST + read_policy(team))
+    pin(team)
+    team.lock("prod", ROTATED, PLANTED_ZH)
+    assert find_offer(team, *options).request is None
 
 
 def test_second_attempt_reuses_the_branch_and_no_hook_runs_for_it(team):

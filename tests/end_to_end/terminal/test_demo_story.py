@@ -3,6 +3,7 @@
 import os
 from datetime import UTC, datetime
 
+from end_to_end.support.tui.committing import open_preview
 from fakes.driver import Driver, drive
 
 from lockwarden.cli.interactive.demo import prepare_story
@@ -73,6 +74,11 @@ def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
         assert (driver.provider.address.type, driver.state.pane) == ("template", Pane.DETAIL)
         assert not any(map(has_partly_compared_mirror, providers))
         await expect(driver, "S Commit", "The new rules must merge first")
+        rules, roots = (await open_preview(driver)).plan.commits
+        assert [file.name for file in rules.files] == [".lockwarden.hcl", ".lockwarden/approvals.hcl"]
+        assert "Reason: " in rules.message.body
+        assert roots.files
+        await driver.press("escape")
         await driver.press("q")
         await driver.until(lambda: app.return_value is not None)
 
