@@ -6,7 +6,7 @@ from datetime import date
 from threading import Event
 from typing import ClassVar, Final
 
-from textual import on
+from textual import on, work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal
@@ -123,8 +123,9 @@ class MirrorReasonScreen(ApprovalScreen):
         self._form.own_build, self._builds, self._awaits_builds = event.value, None, False
         self.query_one("#problem").display = False
         self.redraw()
-        self.run_worker(self._compare_builds, group="own builds", exclusive=True)
+        self._compare_builds()
 
+    @work(group="own builds", exclusive=True)
     async def _compare_builds(self) -> None:
         from lockwarden.core.commands.mirrors.own_archives import hash_own_archives
 

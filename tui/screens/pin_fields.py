@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from textual import events, on
+from textual import events, on, work
 from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical
 from textual.content import Content
@@ -129,7 +129,7 @@ class PinFields(Vertical):
         event.stop()
         self._read_fields()
         if event.input.id == "key-file":
-            self.run_worker(self._load_key, group="key file", exclusive=True)
+            self._load_key()
 
     def _read_fields(self) -> None:
         form = self._form
@@ -148,6 +148,7 @@ class PinFields(Vertical):
         else:
             self.post_message(self.Submitted())
 
+    @work(group="key file", exclusive=True)
     async def _load_key(self) -> None:
         load, text = self._key, self._form.key_file
         if isinstance(load, KeyUse) or not text.strip():

@@ -89,3 +89,7 @@ def test_an_unusable_field_compares_nothing(text, tmp_path, monkeypatch):
     (tmp_path / "nested" / ARCHIVE).mkdir(parents=True)
     with pytest.raises(InputError):
         hash_typed(text)
+
+
+def test_a_package_without_an_h1_is_not_called_different():
+    assert compare_build(replace(PACKAGE, on_mirror=None), BUILDS[BuildMatch.SAME]) is BuildMatch.NOT_COMPARED

@@ -47,3 +47,8 @@ def test_a_new_reason_replaces_the_old_one_and_no_other_comment():
 def test_an_edit_that_would_change_anything_else_is_refused(text):
     with pytest.raises(OwnFileEditError):
         amend(text, key_file=GpgKeyFile(()))
+
+
+def test_a_setting_that_names_the_file_keeps_its_layout():
+    text = render(SETTING.replace(" = ", "   = ").replace("\n", " # From their website\n"))
+    assert amend(text, key_file=GpgKeyFile(())) == text
