@@ -191,7 +191,8 @@ def _merge(
     try:
         merge = merge_commits(private.git, base.id, branch.commit)
     except GitError as error:
-        return _Merge(branch.commit, replace(branch, is_behind=True, merge_problem=report_unknown_merge(branch, error)))
+        problem = report_unknown_merge(branch, error, is_guess=is_guess)
+        return _Merge(branch.commit, replace(branch, is_behind=True, merge_problem=problem))
     if isinstance(merge, Conflict):
         branch = replace(branch, is_behind=True, conflicts=merge.paths)
         problem = report_conflict(branch, commands.format_merge(base), is_guess=is_guess)

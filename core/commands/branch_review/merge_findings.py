@@ -15,20 +15,25 @@ def report_conflict(branch: ReviewedBranch, merge_command: str, *, is_guess: boo
     hint = f"have its author or bot update the branch, or run `{branch.switch_command} && {merge_command}`"
     if any(path.endswith(LOCK_FILE_NAME) for path in paths):
         hint += ". Then merge the lock files with Lockwarden's `resolve` command"
-    if is_guess:
-        hint += f". If the branch is not meant for {base}, name its target with `--base`"
     return Problem(
         code=ProblemCode.BRANCH_CONFLICT,
         severity=Severity.WARNING,
         message=f"the branch conflicts with {base}" + (f" in {summarize_names(paths, 5)}" if paths else ""),
-        hint=hint,
+        hint=hint + _offer_base(branch, is_guess=is_guess),
     )
 
 
-def report_unknown_merge(branch: ReviewedBranch, cause: GitError) -> Problem:
+def report_unknown_merge(branch: ReviewedBranch, cause: GitError, *, is_guess: bool) -> Problem:
     return Problem(
         code=ProblemCode.BRANCH_NOT_MERGED,
         severity=Severity.WARNING,
         message=f"the merge of the branch and {escape_controls(branch.base)} was not checked: {cause.message}",
-        hint=cause.hint,
+        hint=cause.hint + _offer_base(branch, is_guess=is_guess),
     )
+
+
+def _offer_base(branch: ReviewedBranch, *, is_guess: bool) -> str:
+    """A backport to a new release branch forks from main too, so the history cannot tell its target."""
+    if not is_guess:
+        return ""
+    return f". If the branch is not meant for {escape_controls(branch.base)}, name its target with `--base`"
