@@ -78,6 +78,11 @@ def _find_directory(kind: str) -> Path:
     return directory
 
 
+def expand_home(word: str) -> str:
+    """Replace a leading `~`, as a shell does."""
+    return os.path.expanduser(word)  # noqa: PTH111 - pathlib raises for an unknown user
+
+
 def get_cache_dir() -> Path:
     """Return the user's directory for cached packages and metadata."""
     return _find_directory("cache")

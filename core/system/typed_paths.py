@@ -5,23 +5,20 @@ import os
 import shlex
 from pathlib import Path
 
+from lockwarden.core.system.environment import expand_home
 from lockwarden.core.values.errors import InputError
 
 
 def split_typed_paths(text: str) -> list[Path]:
     """Return at least one path for a text that is not blank. A path need not exist. Raises InputError."""
     # One path needs no quotes, even if it has spaces.
-    if os.path.lexists(whole := _expand_home(text.strip())):
+    if os.path.lexists(whole := expand_home(text.strip())):
         return [Path(whole)]
     try:
-        words = [_expand_home(word) for word in shlex.split(text)]
+        words = [expand_home(word) for word in shlex.split(text)]
     except ValueError as error:
         raise InputError(f"cannot read the paths: {str(error).lower()}", hint="quote them as in a shell") from error
     return [Path(name) for word in words for name in _expand_pattern(word)]
-
-
-def _expand_home(word: str) -> str:
-    return os.path.expanduser(word)  # noqa: PTH111 - pathlib raises for an unknown user
 
 
 def _expand_pattern(word: str) -> list[str]:
