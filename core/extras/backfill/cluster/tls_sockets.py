@@ -45,5 +45,6 @@ class _IsolatedSocket(ssl.SSLSocket):
             raise  # Python clears the queue for these
         except OSError:
             # Python has no call that only clears the queue, but creating a TLS object does it.
-            self.context.wrap_bio(ssl.MemoryBIO(), ssl.MemoryBIO(), server_side=self.server_side)
+            # The socket's own context could reject that object, for example because it has no host name.
+            ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).wrap_bio(ssl.MemoryBIO(), ssl.MemoryBIO(), server_side=True)
             raise
