@@ -1,5 +1,6 @@
 """Empty states and error handling in the TUI."""
 
+import pytest
 from fakes.audit_runner import Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import HEADER, MADE_UP, RELAY, every_verdict
@@ -172,6 +173,30 @@ def test_lock_file_with_uppercase_hash_scheme_loads() -> None:
         assert d.review.lock_file.data == data
 
     drive(app_of(every_verdict(), disk=Disk(data)), scenario)
+
+
+def test_crash_ends_the_app_without_rendering_variables(capsys) -> None:
+    """The app's variables hold every review, so rendering them froze the terminal for minutes."""
+    rendered = []
+
+    class Variable:
+        def __repr__(self) -> str:
+            rendered.append(self)
+            return "a token"
+
+    def fail(variable: Variable) -> None:
+        raise IndexError("a bug")
+
+    async def scenario(d: Driver) -> None:
+        d.app.call_later(lambda: fail(Variable()))
+        await d.until(lambda: d.app.crash_reason)
+
+    app = app_of(every_verdict())
+    with pytest.raises(IndexError, match="a bug"):
+        drive(app, scenario)
+    assert app.crash_reason.endswith("IndexError: a bug")
+    assert not rendered
+    assert capsys.readouterr().err == ""
 
 
 def test_internal_error_without_screen_sets_crash_reason() -> None:

@@ -1,6 +1,6 @@
 """Report why the app exited unexpectedly and which decisions were lost."""
 
-import re
+import traceback
 from collections.abc import Iterator
 from typing import Final
 
@@ -9,21 +9,13 @@ from lockwarden.tui.state.files import Files
 
 MAX_LINES: Final = 40
 """The maximum number of decisions to list. The rest are counted."""
-_BOX: Final = re.compile(r"[\u2500-\u257f]")
-_LOCATION: Final = re.compile(r"(\S+\.py:\d+) in ")
 
 
-def summarize_traceback(traceback: str) -> str:
-    """Extract the error and its location from Textual's traceback, omitting variable values.
-
-    The traceback is Textual's only report of an error in a message handler. The error follows the last box; text
-    without boxes is used as is.
-    """
-    lines = traceback.splitlines()
-    boxed = [number for number, line in enumerate(lines) if _BOX.search(line)]
-    message = " ".join(" ".join(lines[boxed[-1] + 1 if boxed else 0 :]).split())
-    locations = _LOCATION.findall(traceback)
-    return f"{locations[-1]}: {message}" if locations and message else message
+def describe_crash(error: BaseException) -> str:
+    """Name the error and where it was raised. Variables are left out, because they may have tokens."""
+    summary = f"{type(error).__name__}: {error}"
+    frames = traceback.extract_tb(error.__traceback__)
+    return f"{frames[-1].filename}:{frames[-1].lineno}: {summary}" if frames else summary
 
 
 def describe_lost_decisions(files: Files) -> Iterator[str]:
