@@ -85,6 +85,7 @@ CLI_ONLY_PATHS: Final = (
     "core/review/signers/policy_proposal.py",  # `init` only
     "core/commands/bundle/committed.py",  # printed after the TUI quits
     "core/workspace/cached_lock_files.py",
+    "core/values/hash_queries.py",  # arguments of commands
 )
 CLI_ONLY_TERMS: Final = {
     "core/trust/policy/inherited_bans.py": "--policy",  # no key selects a policy
