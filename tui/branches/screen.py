@@ -168,20 +168,23 @@ class BranchesScreen(BaseScreen):
             title += Content(" ── ") + render_totals((status.result for status in statuses.values()), room)
         if self._list.border_title != title.markup:
             self._list.border_title = title
-        self._list.border_subtitle = Content(self._describe_state(listing))
         self._filter_line.show(board.filter, Content(f"{len(shown):,} of {len(branches):,}"))
 
         # A short list leaves its room to the pane.
         most = max(self.size.height * 2 // 3, _MIN_PANE_HEIGHT) - 1
         self._list.styles.height = min(max(len(branches), 1) + _LIST_FRAME_HEIGHT, most)
+        results = (statuses[branch.ref].result for branch in shown)
+        has_failure = any(result is not None and result.standing is Standing.FAILED for result in results)
+        may_hide_failure = has_failure and len(shown) + _LIST_FRAME_HEIGHT > most
+        self._list.border_subtitle = Content(self._describe_state(listing, may_hide_failure=may_hide_failure))
         self._draw_details()
 
-    def _describe_state(self, listing: BranchListing) -> str:
+    def _describe_state(self, listing: BranchListing, *, may_hide_failure: bool) -> str:
         if left := self._board.verifications_left:
             return f"verifying {format_count(left, 'branch', 'branches')}, esc stops"
         if listing.cut_off:
             return f"{format_count(listing.cut_off, 'branch', 'branches')} not listed. Run `git fetch --unshallow`"
-        return ""
+        return "n goes to the failed branches" if may_hide_failure else ""
 
     def _draw_details(self) -> None:
         selected, now = self._list.selected, self.lockwarden.setup.now()
