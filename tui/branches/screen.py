@@ -1,7 +1,9 @@
 """The list of the branches that await a review. Each is checked in the background."""
 
 import asyncio
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from contextvars import Context, copy_context
 from functools import partial
 from typing import ClassVar, Final
 
@@ -37,7 +39,6 @@ from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import ProseView
 
 _POLL_SECONDS: Final = 1.0
-_RESULT_SECONDS: Final = 0.05
 _TITLE_MARGIN: Final = 10
 _MIN_PANE_HEIGHT: Final = 8
 _LIST_FRAME_HEIGHT: Final = 3
@@ -78,6 +79,7 @@ class BranchesScreen(BaseScreen):
         self._queue, self._board = queue, queue.board
         self._review_results = ReviewResults(self, queue, self._draw)
         self._error: LockwardenError | None = None
+        self._waker: Callable[[], None] | None = None
         self._is_loading = False
         self._is_current = False
         """Whether the refs have been compared with the list since this screen has opened."""
@@ -96,10 +98,15 @@ class BranchesScreen(BaseScreen):
         self.follow("files", self._review_results.note)
         run_in_worker(self.app, self._poll, group="first look at the branches")
         self.set_interval(_POLL_SECONDS, self._poll)
-        self.set_interval(_RESULT_SECONDS, self._advance)
+        self._queue.on_message = self._waker = partial(self._wake, asyncio.get_running_loop(), copy_context())
         error, self._queue.opening_error = self._queue.opening_error, None
         if error is not None:
             self.app.push_screen(build_error_dialog("Cannot open the branch", error))
+
+    def on_unmount(self) -> None:
+        # The queue must not keep this app in memory. The next list may have opened already.
+        if self._queue.on_message is self._waker:
+            self._queue.on_message = lambda: None
 
     def on_resize(self) -> None:
         self._draw()
@@ -136,6 +143,10 @@ class BranchesScreen(BaseScreen):
         self._is_current = True
         self._draw()
         self._advance()
+
+    def _wake(self, loop: asyncio.AbstractEventLoop, context: Context) -> None:
+        with suppress(RuntimeError):  # The app has quit. The next list takes the messages.
+            loop.call_soon_threadsafe(self.call_later, self._advance, context=context)
 
     def _advance(self) -> None:
         is_waiting = self.is_on_stack and self._is_current and self._queue.request is None
@@ -283,6 +294,7 @@ class BranchesScreen(BaseScreen):
     def action_verify(self) -> None:
         if (selected := self._list.selected) is not None:
             self._board.request_verification([selected])
+            self._advance()
             self._draw()
 
     def action_verify_all(self) -> None:
@@ -293,6 +305,7 @@ class BranchesScreen(BaseScreen):
         def on_answer(is_confirmed: bool | None) -> None:
             if is_confirmed:
                 self._board.request_verification(branches)
+                self._advance()
                 self._draw()
 
         self.app.push_screen(ConfirmScreen(build_verification_question(results, unchecked)), on_answer)

@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Callable, Hashable
 from dataclasses import dataclass, field
 from enum import Enum, auto
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
@@ -93,6 +93,8 @@ class BranchQueue:
     """Returns whether the list has to be read again. Blocks."""
     messages: deque[tuple[BranchJob, JobOutcome | JobProgress]] = field(default_factory=deque)
     """What the background check has reported. It goes on while no list is shown."""
+    on_message: Callable[[], None] = lambda: None
+    """Wakes the list, if one is shown. Another thread calls it."""
     responses_since: datetime | None = None
     """When the background check has made the first of the requests whose responses it shares."""
     selected: str = ""
@@ -130,8 +132,12 @@ class BranchQueue:
         if self.responses_since is not None and now - self.responses_since >= MAX_AGE:
             self.stop_jobs()
         self.responses_since = self.responses_since or now
-        self.access.start_job(job, lambda message: self.messages.append((job, message)))
+        self.access.start_job(job, partial(self._deliver, job))
         return True
+
+    def _deliver(self, job: BranchJob, message: JobOutcome | JobProgress) -> None:
+        self.messages.append((job, message))
+        self.on_message()
 
     def stop_jobs(self) -> None:
         self.access.stop_jobs()

@@ -1,10 +1,13 @@
 """What the list of branches checks unasked, what it checks on request, and its keys that run Git."""
 
+import threading
+
 import pytest
 from end_to_end.support.repositories.bot_branches import push_branch, start_team
 from end_to_end.support.repositories.fix_project import PLANTED_H1, PLANTED_ZH, REMOTE_MODULE
 from end_to_end.support.repositories.rule_changes import POLICY, render_ban
 from end_to_end.support.tui.branch_list import get_results, play, select_row, wait_for_results
+from servers.https import make_world_handler
 
 from lockwarden.core.commands.branch_review.results import Depth, Standing
 from lockwarden.demo.world import Response
@@ -95,6 +98,54 @@ def test_an_outage_is_not_taken_for_a_package_that_was_left_out_and_can_be_retri
 
     with play(scenario):
         team.run()
+
+
+def test_escape_stops_a_download_and_the_worker_leaves_no_file(team):
+    project, is_requested, may_respond = team.project, threading.Event(), threading.Event()
+    respond = make_world_handler(project.publish("old", "new"))
+
+    def hold_packages(host, path, headers):
+        if "1.1.0" in path and path.endswith(".zip"):
+            is_requested.set()
+            may_respond.wait(60)
+        return respond(host, path, headers)
+
+    async def scenario(driver):
+        await driver.press("P")
+        await wait_for_results(driver)
+        await driver.press("v")
+        await driver.until(is_requested.is_set)
+        await driver.press("escape")
+        assert await wait_for_results(driver) == {"origin/honest": Standing.UNVERIFIED}
+        await driver.until(lambda: not any("branch" in str(name) for name in project.lockwarden.leftovers()))
+        may_respond.set()
+        await driver.press("v")
+        assert await wait_for_results(driver) == {"origin/honest": Standing.PASSED}
+        await driver.press("q")
+
+    project.server.serve(hold_packages)
+    with play(scenario):
+        team.run()
+
+
+def test_a_conflict_is_named_and_an_empty_merge_loses_its_row(team):
+    def comment_and_upgrade(team):
+        team.lock("prod", "new")
+        replace_in(team, "prod/.terraform.lock.hcl", "# This file", "# Reviewed.\n# This file")
+
+    push_branch(team, "taken", lambda team: team.lock("prod", "new"))
+    comment_and_upgrade(team)
+    team.lock("dev", "old", platforms=["linux_amd64"])
+    team.merge()
+
+    async def scenario(driver):
+        await driver.press("P")
+        assert await wait_for_results(driver) == {"origin/honest": Standing.CONFLICT}
+        await driver.until_shown("conflicts with origin/main in dev")
+        await driver.press("q")
+
+    with play(scenario):
+        team.run(expected=None)
 
 
 def test_offline_contacts_nothing(team):
