@@ -9,7 +9,14 @@ from functools import partial
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE
 from contract.gpg_signatures.gpg_keyring import open_keyring
-from end_to_end.support.repositories.fix_project import PLANTED_ZH, drop_zh, list_codes, list_commands, render_rule
+from end_to_end.support.repositories.fix_project import (
+    MIRROR_URL,
+    PLANTED_ZH,
+    drop_zh,
+    list_codes,
+    list_commands,
+    render_rule,
+)
 from end_to_end.support.repositories.keyless import NEW, OLD, KeylessTeam
 from end_to_end.support.repositories.rule_changes import MAIN, POLICY
 
@@ -324,3 +331,11 @@ def test_the_other_writers_keep_the_pin_and_lock_the_signed_hashes(team):
     team.run("init", "--write", expected=None)
     assert team.policy.count("signing_key") == 1
     check(team, expected=0)
+
+
+def test_a_mirror_needs_the_registrys_signature_too(team):
+    team.project.publish(OLD, mirrored=[OLD])
+    team.write_pin(team.key, team.key.armor, extra=render_rule("sources", "with_origin = false"))
+    check(team, "--source", MIRROR_URL, expected=3)
+    team.write_pin(team.key, team.key.armor)
+    check(team, "--source", MIRROR_URL, "--with-origin", expected=0)
