@@ -14,7 +14,13 @@ from msgspec.structs import replace
 from lockwarden.core.audit.settings.change_plan import CheckScope
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.commands.loading.state import Selection
-from lockwarden.core.values.errors import GitError, InputError, ModuleLockError, UnknownRevisionError
+from lockwarden.core.values.errors import (
+    GitError,
+    InputError,
+    ModuleLockError,
+    OutsideRepositoryError,
+    UnknownRevisionError,
+)
 from lockwarden.core.values.module_lock_path import MODULE_LOCK
 from lockwarden.core.workspace.git.model import AutomaticBase, BaseKind
 
@@ -90,7 +96,11 @@ class CheckPlan(Struct, frozen=True, kw_only=True):
         is_outside = isinstance(error, UnknownRevisionError) or (
             isinstance(error, GitError) and error.code == "not-a-repository"
         )
-        remedy = base.remedy if is_outside and base.remedy else error.hint
+        remedy = error.hint
+        if is_outside and base.remedy:
+            remedy = base.remedy
+        elif isinstance(error, OutsideRepositoryError):
+            remedy = "check that path in a run of its own"  # The user has named no base that could be omitted.
         return replace(self.for_checkout(), missing_base=replace(base, failure=error.message, remedy=remedy))
 
 

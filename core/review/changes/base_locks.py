@@ -29,5 +29,8 @@ class BaseLocks(Struct, frozen=True):
 
     def find_hashes(self, address: ProviderAddress, version: Version) -> frozenset[Hash]:
         """Return the hashes that any root locks for a release."""
-        hash_sets = (hashes for releases in self.commits for hashes in releases.get(address, {}).get(version, ()))
-        return frozenset[Hash]().union(*hash_sets)
+        return frozenset[Hash]().union(*self.list_hash_sets(address, version))
+
+    def list_hash_sets(self, address: ProviderAddress, version: Version) -> list[frozenset[Hash]]:
+        """Return the hashes of each entry that locks a release."""
+        return [hashes for releases in self.commits for hashes in releases.get(address, {}).get(version, ())]

@@ -12,6 +12,7 @@ from lockwarden.core.terraform.lockfile.read import client_named_in
 from lockwarden.core.values import Action, Client, Hint, ProblemCode, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.text.shell_words import quote_word
 
 
 def check_client_change(
@@ -42,6 +43,8 @@ def check_client_change(
             client_name=CLIENT_NAMES[other],
             client=other,
         )
+        if current is not None and side.client is not None:
+            hint = hint + ". " + _suggest_restoring(lock_file, side, current)
     yield Problem(
         code=ProblemCode.LOCK_FILE_CLIENT_CHANGED,
         severity=Severity.NOTE if override else Severity.WARNING,
@@ -49,6 +52,15 @@ def check_client_change(
         f"{_format_client(side.client)}. The file is checked with {rules}",
         hint=hint,
     )
+
+
+def _suggest_restoring(lock_file: LockFile, side: BaseSide, client: Client) -> str:
+    """The other client's `init` rewrites the addresses and the hashes, so no command of ours can undo it."""
+    step = f"run `git restore --source={side.commit[:12]} -- {quote_word(lock_file.path)}`"
+    # Git would find no such path at that commit, or would restore only a symlink.
+    if side.is_relocated:
+        step = f"copy the file back from {side.name}"
+    return f"If `{client.command} init` was run here by accident, {step}. The file's other changes are then lost"
 
 
 def _has_same_client(side: BaseSide, lock_file: LockFile, named: Client | None) -> bool:

@@ -28,6 +28,7 @@ from lockwarden.core.values.urls.parsing import get_url_host, parse_http_url
 _OK: Final = 200
 _NO_ACCESS: Final = frozenset({401, 403})
 _BAD_SIGNATURE: Final = frozenset({400, 403})
+_FORBIDDEN: Final = 403
 _PROXY: Final = 407
 _MAX_ERROR_BODY_SIZE: Final = 64 * 1024
 _LOGIN_HINT: Final = (
@@ -58,6 +59,10 @@ def make_download_error(stream: PackageStream, stage: Stage) -> SourceError:
     is_refused_link = stream.status in _BAD_SIGNATURE and "?" in stream.full_url
     if stream.status in _NO_ACCESS:
         hint = _LOGIN_HINT
+        if stream.status == _FORBIDDEN:
+            hint += (
+                f". Otherwise check whether a proxy or firewall blocks {get_url_host(parse_http_url(stream.full_url))}"
+            )
         if is_refused_link:
             hint = _SIGNED_LINK_HINT
         return NoAnswerError(message, stage=stage, code=ProblemCode.HTTP_STATUS, hint=hint)

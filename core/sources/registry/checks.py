@@ -6,6 +6,7 @@ which can crash.
 """
 
 from collections.abc import Iterator
+from typing import Final
 
 from lockwarden.core.authentication.keys.signing_keys import ConclusionKind
 from lockwarden.core.sources.protocols.registry_documents import PackageClaim
@@ -14,6 +15,8 @@ from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums import BadLine
 from lockwarden.core.values import Client, ClientSettings, Hash
 from lockwarden.core.values.hashes import ZH
+
+PACKAGES_READERS: Final = "OpenTofu 1.12 and later"
 
 
 def find_client_rejection(
@@ -46,7 +49,7 @@ def _iter_rejections(
 ) -> Iterator[str]:
     yield from _check_metadata(response, settings)
     if settings.client is Client.OPENTOFU:
-        yield from _check_packages_object(response, size)
+        yield from map(_name_versions, _check_packages_object(response, size))
     yield from _check_sums_entry(response, checksums)
     if zh.value != response.digest:
         yield f"checksum mismatch: the archive has SHA-256 {zh.value}, expected {response.digest}"
@@ -65,7 +68,12 @@ def _check_metadata(response: PackageResponse, settings: ClientSettings) -> Iter
     if not response.digest:
         yield f"the registry's response has an invalid SHA-256 digest “{metadata.shasum[:80]}”"
     if settings.client is Client.OPENTOFU and metadata.packages.parse_error:
-        yield f"the registry's response {metadata.packages.parse_error}"
+        yield _name_versions(f"the registry's response {metadata.packages.parse_error}")
+
+
+def _name_versions(rejection: str) -> str:
+    """Earlier versions do not read the `packages` field, so they install the package."""
+    return f"{rejection} (only {PACKAGES_READERS} check this)"
 
 
 def _check_packages_object(response: PackageResponse, size: int) -> Iterator[str]:

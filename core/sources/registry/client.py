@@ -55,6 +55,7 @@ from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTR
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError
 from lockwarden.core.values.hashes import zh_of_digest
+from lockwarden.core.values.remedies import UnblockHost
 from lockwarden.core.values.urls.parsing import (
     RELEASE_DATES_QUERY,
     get_url_host,
@@ -432,15 +433,19 @@ def _format_status(document: HttpDocument) -> str:
 def _make_status_error(document: HttpDocument, stage: Stage) -> SourceError:
     # Transient statuses have already been retried, so the hint does not suggest trying again.
     hint = "check whether a proxy or firewall is intercepting the request, or contact the registry's administrator"
-    # The registry has just named this file, so the connection works and the file itself is missing.
-    if stage in {Stage.SUMS, Stage.SIGNATURE} and document.status in GONE_STATUSES:
-        hint = "ask the publisher to restore the release's files, which seem to have been deleted"
+    host = get_url_host(parse_http_url(document.url))
+    if stage in {Stage.SUMS, Stage.SIGNATURE}:
+        # A firewall may respond with any status, so not even "not found" shows that the file is gone.
+        other_step = "contact the registry's administrator"
+        if document.status in GONE_STATUSES:
+            other_step = "ask the publisher to restore the files, which seem to have been deleted"
+        hint = f"{UnblockHost(host).describe()}. If not, {other_step}"
     return NoAnswerError(
         f"{redact_url(document.url)} returned {_format_status(document)}",
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
         hint=hint,
-    ).with_response(status=document.status, host=get_url_host(parse_http_url(document.url)))
+    ).with_response(status=document.status, host=host)
 
 
 def _make_body_error(subject: str, error: BodyError, stage: Stage) -> SourceError:

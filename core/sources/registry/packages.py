@@ -19,7 +19,7 @@ from lockwarden.core.sources.package_content import (
     find_archive_rejection,
     iter_archive_observations,
 )
-from lockwarden.core.sources.registry.checks import find_client_rejection
+from lockwarden.core.sources.registry.checks import PACKAGES_READERS, find_client_rejection
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.values import Client, ClientSettings, Hash, ProblemCode, Severity
@@ -305,7 +305,7 @@ def _check_response(
             ProblemCode.PACKAGES_INCOMPLETE,
             Severity.WARNING,
             message,
-            f"{contact_hint}. Until then, OpenTofu rejects this package",
+            f"{contact_hint}. Until then, {PACKAGES_READERS} reject this package",
         )
     elif claim.size <= 0:
         message = f"the registry reports an invalid size for the {platform} package: {claim.size} bytes"
@@ -313,5 +313,5 @@ def _check_response(
             ProblemCode.PACKAGE_SIZE_INVALID,
             Severity.WARNING,
             message,
-            f"{contact_hint}. Until then, OpenTofu rejects this package",
+            f"{contact_hint}. Until then, {PACKAGES_READERS} reject this package",
         )

@@ -8,6 +8,8 @@ from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.registry.sums_observations import select_authoritative_sums
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.problem import Problem
+from lockwarden.core.values.remedies import UnblockHost
+from lockwarden.core.values.urls.parsing import get_url_host, parse_http_url
 
 _MAX_EXAMPLES: Final = 5
 
@@ -166,7 +168,7 @@ def _check_syntax(checksums: SignedSums) -> Iterator[_ProblemFields]:
             ProblemCode.SUMS_BAD_LINE,
             Severity.WARNING,
             f"{name} is a web page (HTML), not a checksums file",
-            "check whether a proxy or login page is intercepting the request",
+            UnblockHost(get_url_host(parse_http_url(checksums.document.url))).offer(),
         )
         return
     if sums.bad_lines:

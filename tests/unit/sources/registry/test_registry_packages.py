@@ -231,7 +231,11 @@ def test_empty_checksum_line_makes_client_fail() -> None:
         (packages(str(LINUX_ZH)), "", None),
         (packages(str(LINUX_ZH), "h9:x", str(LINUX_H1)), "", None),
         (packages(str(LINUX_ZH), size=101), "101 bytes", "package-size-differs"),
-        (packages(str(LINUX_ZH), size=0), "invalid package size (0)", None),
+        (
+            packages(str(LINUX_ZH), size=0),
+            "invalid package size (0) in its `packages` field (only OpenTofu 1.12 and",
+            None,
+        ),
         (packages(str(LINUX_ZH), size=-5), "invalid package size (-5)", None),
         (packages(str(DARWIN_ZH), platform=DARWIN), "no entry for linux_amd64", None),
         (packages(str(LINUX_ZH), str(OTHER_ZH)), str(OTHER_ZH), None),

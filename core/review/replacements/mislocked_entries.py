@@ -1,0 +1,35 @@
+"""Tell an entry that was locked wrongly from one whose release was replaced. Only hints depend on this.
+
+A damaged plugin cache, or hashes that were copied from the other registry, look just like a replacement. The
+difference shows only at the base, where another root may lock the release as it is published today.
+"""
+
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.repairs.repair_rules import find_suspect_hashes, was_published
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.values.hashes import ZH
+
+
+def is_mislocked(provider: ProviderReview, context: ReviewContext) -> bool:
+    """Return whether locking the entry again would erase no evidence of a replaced package."""
+    entry, audit, base_locks = provider.entry, provider.audit, context.change.base_locks
+    suspects = find_suspect_hashes(provider)
+    if not suspects or base_locks is None or audit is None or audit.origin is None or not audit.origin.platforms:
+        return False
+
+    # 1. A bad hash that the base has accepted, or that the registry once published, is such evidence.
+    if suspects & context.change.find_accepted_hashes(entry) or was_published(provider, suspects, context):
+        return False
+
+    # 2. A package that a source serves needs a review. Locking the entry again would drop it unseen.
+    if any(row.observations for row in provider.rows if row.hash in suspects):
+        return False
+
+    # 3. One root must vouch for every platform. The bad hash could be that of any platform that it lacks.
+    evidence = Evidence(audit)
+    for hashes in base_locks.list_hash_sets(entry.address, entry.version):
+        confirmed = (hash_ for hash_ in hashes if hash_.scheme == ZH and evidence.confirms(hash_))
+        if audit.origin.platforms <= {platform for hash_ in confirmed for platform in evidence.get_platforms(hash_)}:
+            return True
+    return False
