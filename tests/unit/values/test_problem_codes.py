@@ -21,7 +21,9 @@ from lockwarden.core.values.severity import Severity
 ROOT: Final = Path(__file__).parents[3]
 Nodes = tuple[ast.AST, ...]
 CATALOG: Final = ROOT / "core" / "reports" / "catalog"
-OTHER_CODE_CALLS: Final = frozenset({"GitError", "UnknownRevisionError", "RegistryError", "_build_error"})
+OTHER_CODE_CALLS: Final = frozenset(
+    {"GitError", "OutsideRepositoryError", "UnknownRevisionError", "RegistryError", "_build_error"}
+)
 """Callables whose `code` argument is not a problem code."""
 
 IMAGE_PATHS: Final = (
