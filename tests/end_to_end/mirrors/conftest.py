@@ -7,7 +7,7 @@ from end_to_end.support.mirrors.office import KNOWN, PRIVATE, Office
 
 
 @pytest.fixture(scope="module")
-def public_releases(key_maker):
+def known_releases(key_maker):
     key = make_key(key_maker, "publisher")
     addresses = (f"{HOST}/{KNOWN}", f"{OPENTOFU_HOST}/{KNOWN}", f"{HOST}/{PRIVATE}", f"{OPENTOFU_HOST}/{PRIVATE}")
     return {
@@ -25,7 +25,7 @@ def signed_by_stranger(key_maker):
 
 
 @pytest.fixture
-def office(project, public_releases):
-    office = Office(project, public_releases)
+def office(project, known_releases):
+    office = Office(project, known_releases)
     office.use()
     return office

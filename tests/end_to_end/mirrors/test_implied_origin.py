@@ -146,8 +146,8 @@ class TestMirrorAloneDecides:
     def test_machine_without_gpg(self, office, tmp_path):
         assert_left_out(office.check(PATH=str(tmp_path)), LeftOutOrigin.NO_GPG)
 
-    def test_provider_that_this_registry_lacks(self, office, public_releases):
-        office.releases = {OLD: public_releases[f"{HOST}/{PRIVATE}", OLD]}
+    def test_provider_that_this_registry_lacks(self, office, known_releases):
+        office.releases = {OLD: known_releases[f"{HOST}/{PRIVATE}", OLD]}
         assert_left_out(office.check(), LeftOutOrigin.NOT_PUBLISHED)
 
     def test_version_that_the_registry_does_not_list_fails_only_on_request(self, office):
@@ -301,9 +301,9 @@ class TestNames:
 
 class TestMirrorReview:
     @pytest.fixture
-    def company(self, office, public_releases):
+    def company(self, office, known_releases):
         """The root also locks a provider whose name the registry must not get, and the mirror has an own build."""
-        private = public_releases[f"{HOST}/{PRIVATE}", OLD]
+        private = known_releases[f"{HOST}/{PRIVATE}", OLD]
         office.build(LINUX)
         office.project.write({"main.tf": render_configuration({KNOWN: "", PRIVATE: ""})})
         with office.project.lock_file.open("a") as file:
