@@ -9,7 +9,15 @@ from end_to_end.support.repositories.rule_changes import APPROVALS, MAIN, POLICY
 from end_to_end.support.tui.committing import add_hook, find_offer, list_files, plan, run
 
 from lockwarden.core.commands.committing.branches import list_pushes
-from lockwarden.core.commands.committing.model import CommitChoices, FileEdit, Progress, Target
+from lockwarden.core.commands.committing.model import (
+    CommitChoices,
+    CommitPlan,
+    FileEdit,
+    Message,
+    Progress,
+    RulesBranch,
+    Target,
+)
 from lockwarden.core.commands.committing.rules_branch import RulesBranchError, apply_to_target
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.git.executable import Git
@@ -113,8 +121,21 @@ def test_second_attempt_reuses_the_branch_and_no_hook_runs_for_it(team):
         run(team, first, progress)
     assert (len(progress.done), len(progress.remaining)) == (1, 1)
     assert read_policy(team).endswith(team.render_pins(ROTATED))
-    again = plan(team).rules_branch
-    assert (again.name, again.exists) == (first.rules_branch.name, True)
+    again = plan(team)
+    assert (again.rules_branch.name, again.rules_branch.exists) == (first.rules_branch.name, True)
+    for name in ("pre-commit", "reference-transaction"):
+        add_hook(team, name, "exit 0")
+    run(team, again)
+    assert list_files(team, "bot") == [POLICY]
+
+
+def test_deleted_file_is_deleted_on_the_branch_only(team):
+    target = Target("main", team.git("rev-parse", "main").strip())
+    edits = (FileEdit(POLICY, read_policy(team).encode(), None),)
+    branch = RulesBranch(name="rules", target=target, message=Message("Delete the policy"), edits=edits)
+    run(team, CommitPlan(top=team.project.directory, rules_branch=branch))
+    assert team.git("diff", "--name-status", "main", "rules").split() == ["D", POLICY]
+    assert not team.git("status", "--short")
 
 
 def test_existing_branch_is_never_moved(team):
