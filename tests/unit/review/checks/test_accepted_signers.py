@@ -196,6 +196,7 @@ def leave_out(version: str, response, reason=LeftOutOrigin.ZIPPED_AGAIN):
 
 
 BLOCKED = leave_out("1.0.0", None, LeftOutOrigin.REQUEST_FAILED)
+BUSY = BLOCKED[0], replace(BLOCKED[1], busy_host=Cause(code=ProblemCode.HTTP_STATUS, status=429))
 UNKNOWN = ChangeKind.SIGNER_UNKNOWN, Severity.WARNING
 
 
@@ -210,6 +211,8 @@ UNKNOWN = ChangeKind.SIGNER_UNKNOWN, Severity.WARNING
         (UNSIGNED, precedents(release("1.0.0", OURS)), (ChangeKind.PROTECTION_REMOVED, Severity.ERROR)),
         (THEIRS, precedents(BLOCKED), UNKNOWN),
         (UNSIGNED, precedents(BLOCKED), UNKNOWN),
+        (THEIRS, precedents(BUSY), UNCHECKED),
+        (UNSIGNED, precedents(BUSY), UNCHECKED),
         (THEIRS, precedents(BLOCKED, [release("0.9.0", OURS)]), UNCHECKED),
         (OURS, precedents(BLOCKED, [release("0.9.0", OURS)]), None),
         (THEIRS, precedents(None, [BLOCKED]), UNKNOWN),
