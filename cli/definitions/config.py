@@ -105,11 +105,13 @@ def help_(ctx: click.Context, names: tuple[str, ...]) -> int:
 
 @click.command(cls=Command)
 @click.argument("code", required=False, shell_complete=complete_problem_codes)
-def explain(code: str | None) -> int:
+@click.option("--all", "lists_all", is_flag=True, help="List every code, also on a terminal.")
+def explain(code: str | None, *, lists_all: bool) -> int:
     """Explain a problem code and how to fix it.
 
-    Reports show the code in brackets, as in `error[disowned]`. Without CODE, lists all codes.
+    Reports show the code in brackets, as in `error[disowned]`. Without CODE, lists the common codes on a
+    terminal, and all codes in a pipe.
     """
     from lockwarden.cli.commands.explain import run_explain
 
-    return run_explain(code)
+    return run_explain(code, lists_all=lists_all)

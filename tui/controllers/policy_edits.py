@@ -190,7 +190,7 @@ def _describe_failures(failures: Sequence[AffectedEntry], reviews: Sequence[Revi
 
     # The signer of a release is known only from a finished audit.
     if any(provider.incomplete for review in reviews for provider in review.providers):
-        yield "? Some releases have not been fully checked, so other roots may fail too"
+        yield "? Some releases are not fully checked, so the effect of this edit on them is unknown"
     elif not failures:
         yield "No open lock file will fail because of this"
 

@@ -21,7 +21,7 @@ from lockwarden.core.reports.catalog.registry import REGISTRY
 from lockwarden.core.reports.catalog.registry_metadata import REGISTRY_METADATA
 from lockwarden.core.reports.catalog.signatures import SIGNATURES
 from lockwarden.core.reports.catalog.verdicts import VERDICTS
-from lockwarden.core.values import ProblemCode
+from lockwarden.core.values import ProblemCode, Severity
 
 PROBLEM_CATEGORIES: Final[Mapping[str, Mapping[ProblemCode, ProblemDescription]]] = {
     "Verdicts, changes and source comparisons": VERDICTS,
@@ -49,6 +49,15 @@ _DESCRIPTIONS: Final[Mapping[ProblemCode, ProblemDescription]] = {
 
 def describe_problem_code(code: ProblemCode) -> ProblemDescription:
     return _DESCRIPTIONS[code]
+
+
+def describe_exit_effect(code: ProblemCode) -> str:
+    """Say what a finding with the code's usual severity does to the exit code."""
+    if code.is_incomplete:
+        return "It leaves the check incomplete, which exits 3 unless an error fails it."
+    if describe_problem_code(code).severity is Severity.ERROR:
+        return "It fails the check, which exits 1, or 2 if a file cannot be read or written."
+    return "It does not fail the check. If a hash or a source stays unchecked because of it, the check exits 3."
 
 
 def get_category_page(title: str) -> str:

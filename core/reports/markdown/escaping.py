@@ -76,8 +76,8 @@ def _parse_token(token: str, *, first: bool) -> _Piece:
     before, core, after = match["before"], match["core"], match["after"]
     if token == _UNCHECKED_SIGN:
         return _Piece(core=token, is_code=False)
-    # Punctuation alone, "1." or a leading "1)" could begin a list or underline a heading.
-    if not core or (core.isdigit() and (after[:1] == "." or (first and after[:1] == ")"))):
+    # Punctuation alone, or a leading "1." or "1)", could begin a list or underline a heading.
+    if not core or (first and core.isdigit() and after[:1] in {".", ")"}):
         return _Piece(core=token, is_code=True)
     return _Piece(before=before, core=core, after=after, is_code=not _is_plain(core))
 

@@ -81,6 +81,8 @@ class Item(Struct, frozen=True):
     """The URL of the release notes."""
     is_sentence: bool = False
     """Whether `name` is text, and not an identifier."""
+    is_routine: bool = False
+    """Whether it is a passing upgrade with nothing to review, which a failing report may only count."""
 
 
 class Section(Struct, frozen=True):

@@ -4,6 +4,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.platform_changes import find_gained_platforms, list_old_hashes
@@ -73,12 +75,17 @@ class ChangeRows:
         if upgrade.is_major:
             label = MAJOR
         columns = (group.versions, label, self._describe_roots(group), _describe_result(group, signer))
-        item = Item(self._names[group.key.address], columns, group.attention.mark, tuple(notes))
+        is_routine = (
+            group.attention is Attention.PASSED
+            and upgrade.signer_change is SignerChange.SAME
+            and not (upgrade.is_major or notes or _describe_approvals(group))
+        )
+        item = Item(self._names[group.key.address], columns, group.attention.mark, tuple(notes), is_routine=is_routine)
         if not with_facts:
             return item
         facts = "; ".join(upgrade.list_facts())
         details = tuple(filter(None, (facts, *notes)))
-        return Item(item.name, item.columns, item.mark, details, link=upgrade.release_notes)
+        return replace(item, details=details, link=upgrade.release_notes)
 
     def _build_other(self, group: ReleaseGroup, notes: tuple[str, ...]) -> Item:
         name, roots = self._names[group.key.address], self._describe_roots(group)
