@@ -65,8 +65,8 @@ def test_failing_report_folds_only_routine_upgrades(project: Project) -> None:
 
     lock(project, "dev", "new", NAMES, {FAILING: PLANTED_ZH})
     report = project.check("--base=HEAD", "dev", expected=1).out
-    assert list_named(report) == {FAILING, MAJOR, ROTATED, NEW, *ROUTINE[:2]}
-    assert f"Other upgrades: {len(ROUTINE) - 2} passed" in report
+    assert list_named(report) == {FAILING, MAJOR, ROTATED, NEW, ROUTINE[0]}
+    assert f"Other upgrades: {len(ROUTINE) - 1} passed" in report
     assert list_named(project.check("--base=HEAD", "-v", "dev", expected=1).out) == set(NAMES)
 
 
