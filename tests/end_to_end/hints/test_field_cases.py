@@ -86,6 +86,14 @@ def test_possible_evidence_of_a_replacement_is_kept(two_roots: Team, base: str) 
     assert "keep the old hashes" in output
 
 
+def test_package_of_a_mirror_is_not_blamed_on_the_plugin_cache(two_roots: Team) -> None:
+    project = two_roots.project
+    project.publish("old", mirrored=["all replaced"])
+    configure(project, NETWORK_MIRROR)
+    add_mislocked_root(two_roots, "other registry")
+    assert "plugin cache" not in two_roots.run("check", "new", "--with-origin", expected=1).out
+
+
 # The other client's `init`
 
 
@@ -212,18 +220,18 @@ def test_blocked_download_host_is_named(two_roots: Team, status: int) -> None:
 # A patch in a rebase
 
 
-@pytest.mark.parametrize("is_approval_merged", [False, True])
-def test_rebase_offers_only_the_versions_that_resolve_takes(two_roots: Team, is_approval_merged: bool) -> None:
+@pytest.mark.parametrize("approval", ["in the branch", "merged", "expired"])
+def test_rebase_offers_only_the_versions_that_resolve_takes(two_roots: Team, approval: str) -> None:
     project = two_roots.project
     project.publish("old", "new", mirrored=["linux replaced", "new"])
     configure(project, NETWORK_MIRROR)
     patch = project.releases["linux replaced"].packages[LINUX]
-    today = datetime.now(UTC).strftime("%Y-%m-%dT00:00:00Z")
+    day = "2020-01-01" if approval == "expired" else datetime.now(UTC).date()
     approvals = {
         APPROVALS: f'approval "{ADDRESS}" {{\nversion = "1.0.0"\nhashes = ["{patch.h1}", "{patch.zh}"]\n'
-        f'verdict = "different"\nby = "CI"\nat = "{today}"\nreason = "Patch"\nplatform = "{LINUX}"\n}}\n'
+        f'verdict = "different"\nby = "CI"\nat = "{day}T00:00:00Z"\nreason = "Patch"\nplatform = "{LINUX}"\n}}\n'
     }
-    two_roots.merge({POLICY: WITH_ORIGIN, **(approvals if is_approval_merged else {})})
+    two_roots.merge({POLICY: WITH_ORIGIN, **({} if approval == "in the branch" else approvals)})
     two_roots.git("branch", "topic")
     two_roots.lock("dev", "new")
     two_roots.merge()
@@ -237,8 +245,8 @@ def test_rebase_offers_only_the_versions_that_resolve_takes(two_roots: Team, is_
     conflict = project.read_lock("dev")
     output = two_roots.run("resolve", "dev", expected=1).out
     commands = list_commands(output, "resolve")
-    assert ("must be merged first" not in output) is is_approval_merged
-    assert len(commands) == (2 if is_approval_merged else 1)
+    assert ("must be merged first" in output) is (approval == "in the branch")
+    assert len(commands) == (2 if approval == "merged" else 1)
     for command in commands:
         project.write({f"dev/{LOCK_FILE}": conflict})
         two_roots.run(*command)

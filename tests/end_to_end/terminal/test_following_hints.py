@@ -35,12 +35,14 @@ from lockwarden.core.values.remedies import (
     InvestigateMirror,
     KeepUnservedBuild,
     LeaveRelease,
+    LockAgain,
     LockVersion,
     PinKey,
     RemoveHash,
     RestoreEntry,
     ReviewMismatch,
     SelectVersion,
+    UnblockHost,
     UpdateBranch,
 )
 from lockwarden.tui.render import hint_templates
@@ -59,9 +61,11 @@ OUTSIDE_THE_TUI = (
     DropLeftovers(),
     FillMirror(),
     KeepUnservedBuild(),
+    LockAgain(),
     LockApprovedVersions(),
     RemoveHash(),
     RestoreEntry("main"),
+    UnblockHost("github.com"),
     UpdateBranch("main"),
     Command("check"),
 )

@@ -6,6 +6,7 @@ The base revision's header selects the client, so a change cannot choose the rul
 from builders.reading import parse
 from builders.reviews import HEADER
 from builders.tables import table
+from msgspec.structs import replace
 
 from lockwarden.core.review.changes.client_changes import check_client_change
 from lockwarden.core.review.changes.model import BaseSide
@@ -23,6 +24,13 @@ def make_lock(header: Client | None, *, client: Client | None = None) -> LockFil
 
 def make_side(header: Client | None, *, name: str = "main", present: bool = True) -> BaseSide:
     return BaseSide(name=name, commit="0" * 40, lock_file=make_lock(header) if present else None, client=header)
+
+
+@table("renamed_from", ["", "old/.terraform.lock.hcl"])
+def test_git_restores_only_a_file_that_has_not_moved(renamed_from: str) -> None:
+    side = replace(make_side(TOFU), renamed_from=renamed_from)
+    (problem,) = check_client_change((side,), make_lock(TERRAFORM), override=None)
+    assert ("git restore" in problem.hint) is not bool(renamed_from)
 
 
 @table(
