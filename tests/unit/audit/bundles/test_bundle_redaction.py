@@ -1,8 +1,12 @@
 """Redacting secrets and local paths from URLs, responses and errors."""
 
+import json
+from unittest.mock import patch
+
 import pytest
 from builders.tables import table
 
+from lockwarden.core.audit.bundles import redaction
 from lockwarden.core.audit.bundles.redaction import (
     SecretMatcher,
     assign_redacted_urls,
@@ -58,6 +62,37 @@ def test_colliding_urls_are_numbered_by_content() -> None:
 def test_urls_in_text_are_redacted(text: str, expected: str) -> None:
     names = {"https://registry.example.test/v1/one.zip?sig=abc": "https://registry.example.test/v1/one.zip?2"}
     assert redact_reference(text, BASE, names) == expected
+
+
+TOKEN = "Zm9vYmFyMTIzNDU2Nzg5MGFiY2RlZkFCQ0RFRg"
+
+
+@table(
+    "body",
+    [
+        '{"download_url": "https://h.example.test/TOKEN/a.zip"}',
+        '{"archives": {"linux_amd64": {"URL"\n:\n"../TOKEN/a.zip"}}}',
+        '{"providers.v1": "/TOKEN/providers/"}',
+        '{"versions": [], "warnings": ["See https://h.example.test/a?sig=TOKEN"]}',
+        '{"versions": [], "next": "/page#TOKEN"}',
+        '["https://me:TOKEN@h.example.test/a"]',
+        r'{"link": "https:\/\/h.example.test\/v1\/object\/TOKEN"}',
+        r'{"link": "https://h.example.test/a\u003fsig=TOKEN"}',
+        r'{"link": "https://me:TOKEN\u0040h.example.test/a"}',
+    ],
+    ids=["link", "relative link", "service", "query", "fragment", "login", "object", "escaped query", "escaped login"],
+)
+def test_one_secret_in_a_document_is_enough_to_redact_it(body: str) -> None:
+    redacted = redact_body(body.replace("TOKEN", TOKEN).encode(), BASE, {}, has_links=True)
+    assert TOKEN.encode() not in redacted
+    assert json.loads(redacted)
+
+
+def test_list_of_versions_is_not_decoded() -> None:
+    body = b'{"versions": [{"version": "1.0.0", "platforms": [{"os": "linux", "arch": "amd64"}]}]}'
+    with patch.object(redaction, "_redact_document") as redact:
+        assert redact_body(body, BASE, {}, has_links=True) == body
+    redact.assert_not_called()
 
 
 def test_body_redaction_changes_only_urls() -> None:
@@ -133,6 +168,7 @@ def test_secret_matches_at_any_offset(others: int) -> None:
 )
 def test_pathological_input_does_not_hang(body: bytes) -> None:
     assert redact_body(body, BASE, {}) == body
+    assert redact_body(body, BASE, {}, has_links=True) == body
 
 
 def test_url_is_found_after_any_prefix() -> None:
