@@ -6,25 +6,29 @@ compares parsed entries, so a reformatted line is no addition. All lock files of
 
 import os
 import re
+from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
+from operator import itemgetter
 from pathlib import PurePosixPath
 from typing import Final, NamedTuple
 
 from lockwarden.core.review.model.hash_commits import HashCommit
+from lockwarden.core.terraform.lockfile.hash_search import SearchableLockFile
 from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.terraform.lockfile.other_files import Entries, read_entries
 from lockwarden.core.values import Hash, ProviderAddress
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.git.changed_paths import FileChange, LoggedCommit, list_all_changes
 from lockwarden.core.workspace.git.executable import Git
-from lockwarden.core.workspace.git.objects import read_object, resolve_commit_id
+from lockwarden.core.workspace.git.objects import read_object, read_small_blobs, resolve_commit_id
 from lockwarden.core.workspace.git.revisions import is_shallow
 from lockwarden.core.workspace.git.trees import find_tree_file
 
 _DEPTHS: Final = (200, 10_000)
 """How many first-parent commits each search covers. Most bad hashes are recent, and a long history is slow to read."""
+_READ_AHEAD_FACTOR: Final = 8
+"""A search that has passed N versions reads N times this many at once. Most searches end at the first version."""
 _OPERATION: Final = "find the commit that added a hash"
 
 
@@ -88,28 +92,32 @@ class _Blobs:
 
     def __init__(self, git: Git) -> None:
         self._git = git
-        self._contents: dict[str, Entries | bytes | None] = {}
+        self._files: dict[str, SearchableLockFile | None] = {}
+        self._known_parts: dict[bytes, bytes] = {}
+
+    def has_read(self, blob_id: str) -> bool:
+        return blob_id in self._files
+
+    def read_ahead(self, blob_ids: Iterable[str]) -> None:
+        """Read many blobs with one request. `locks` reads those that this leaves out."""
+        unread = [id_ for id_ in dict.fromkeys(blob_ids) if id_ not in self._files]
+        with suppress(GitError):
+            for id_, data in read_small_blobs(self._git, unread, operation=_OPERATION).items():
+                self._files[id_] = SearchableLockFile(data, self._known_parts)
 
     def locks(self, blob_id: str, item: LockedHashAt) -> bool | None:
         """Return None if the blob cannot be read, as in a partial clone."""
-        if blob_id not in self._contents:
-            self._contents[blob_id] = self._read(blob_id)
-        content = self._contents[blob_id]
-        if content is None:
-            return None
-        # Whoever repairs an invalid file, such as a committed conflict, has not added the hashes that it had.
-        if isinstance(content, bytes):
-            return item.hash.text.encode(errors="replace") in content
-        # Nor does a move to another registry or namespace add a hash.
-        return any(item.hash in entry.hash_set for entry in content.values() if entry.address.type == item.address.type)
+        if blob_id not in self._files:
+            self._files[blob_id] = self._read(blob_id)
+        file = self._files[blob_id]
+        return None if file is None else file.locks(item.address.type, item.hash)
 
-    def _read(self, blob_id: str) -> Entries | bytes | None:
+    def _read(self, blob_id: str) -> SearchableLockFile | None:
         try:
             data = read_object(self._git, blob_id, "blob", limit=self._git.limits.file_bytes, operation=_OPERATION)
         except GitError:
             return None
-        entries = read_entries(data)
-        return data if entries is None else entries
+        return SearchableLockFile(data, self._known_parts)
 
 
 class _Search:
@@ -120,9 +128,12 @@ class _Search:
         self._producers: defaultdict[_Version, list[tuple[int, FileChange]]] = defaultdict(list)
         """The positions of the commits that wrote each version. A revert writes a version again."""
         self._deleted: defaultdict[int, list[_Version]] = defaultdict(list)
+        self._replaced: defaultdict[str, list[tuple[int, str]]] = defaultdict(list)
+        """For each path, the positions of the commits that changed it, with the blobs that they replaced."""
         self._old_places: dict[tuple[int, str], Sequence[_Version]] = {}
         for position, commit in enumerate(commits):
             for change in commit.changes:
+                self._replaced[change.path] += ((position, id_) for id_ in change.old_ids if id_)
                 if change.new_id:
                     self._producers[_Version(change.path, change.new_id)].append((position, change))
                 else:
@@ -130,7 +141,7 @@ class _Search:
 
     def find_addition(self, item: LockedHashAt, version: _Version) -> LoggedCommit | None:
         """Return None rather than a commit that may only be the oldest one that we can see."""
-        position = -1
+        position, passed = -1, 0
         while producer := next((found for found in self._producers.get(version, ()) if found[0] > position), None):
             position, change = producer
             commit = self._commits[position]
@@ -138,6 +149,8 @@ class _Search:
             is_new_file = not earlier
             if is_new_file:
                 earlier = list(self._find_old_places(position, version))
+            elif passed and not self._blobs.has_read(earlier[0].blob_id):
+                self._read_ahead(change.path, position, count=passed * _READ_AHEAD_FACTOR)
             has_hash = [self._blobs.locks(old.blob_id, item) for old in earlier]
 
             if True not in has_hash:
@@ -150,7 +163,13 @@ class _Search:
             if is_new_file and has_hash.count(True) > 1:
                 return None  # Each of those roots has its own history.
             version = earlier[has_hash.index(True)]
+            passed += 1
         return None
+
+    def _read_ahead(self, path: str, position: int, *, count: int) -> None:
+        replaced = self._replaced[path]
+        start = bisect_left(replaced, position, key=itemgetter(0))
+        self._blobs.read_ahead(id_ for _, id_ in replaced[start : start + count])
 
     def _may_have_deleted(self, position: int, item: LockedHashAt) -> bool:
         blob_ids = {old.blob_id for old in self._deleted.get(position, ())}

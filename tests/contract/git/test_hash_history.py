@@ -6,6 +6,7 @@ from unittest.mock import patch
 import pytest
 from contract.git.repositories import LOCK, Home, WorkTree, lock_text
 
+from lockwarden.core.terraform.lockfile import hash_search
 from lockwarden.core.values import Hash, ProviderAddress
 from lockwarden.core.workspace import hash_history
 from lockwarden.core.workspace.git import executable
@@ -54,6 +55,40 @@ def test_comment_or_another_provider_does_not_lock_the_hash(work: WorkTree) -> N
     work.write(DEV, lock_text(GOOD) + lock_text(BAD, name="gauge") + f"# {BAD}\n".encode())
     work.commit()
     assert lock(work, GOOD, BAD) == blame(work)
+
+
+def test_block_in_a_comment_does_not_lock_the_hash(work: WorkTree) -> None:
+    work.write(DEV, b"/*\n" + lock_text(BAD) + lock_text(GOOD, name="gauge") + b"*/\n" + lock_text(GOOD))
+    work.commit()
+    assert lock(work, GOOD, BAD) == blame(work)
+
+
+def test_other_spelling_of_a_hash_or_an_address_adds_nothing(work: WorkTree) -> None:
+    planted = lock(work, GOOD, BAD)
+    for old, new in ((b"zh:b", b"zh:\\u0062"), (b"/widget", b"/\\u0077idget"), (b"provider ", b"provider\t")):
+        work.write(DEV, b"# Header\n" + lock_text(GOOD, BAD).replace(old, new))
+        work.commit()
+    lock(work, BAD)
+    assert blame(work) == planted
+
+
+def test_upgrades_of_other_providers_are_neither_parsed_nor_read_one_by_one(work: WorkTree) -> None:
+    def upgrade(number: int, *hashes: str) -> str:
+        work.write(DEV, lock_text(name="gauge", version=f"7.{number}.0") + lock_text(*hashes))
+        return work.commit()
+
+    upgrade(0, GOOD, BAD)
+    upgrade(1, GOOD)
+    planted, *_ = (upgrade(number, GOOD, BAD) for number in range(2, 16))
+
+    with (
+        patch.object(hash_search, "read_entries", wraps=hash_search.read_entries) as parses,
+        patch.object(hash_history, "read_object", wraps=hash_history.read_object) as single_reads,
+    ):
+        assert blame(work) == planted
+    # Only the version without the hash is parsed in full.
+    assert sum(b"gauge" in call.args[0] for call in parses.call_args_list) == 1
+    assert single_reads.call_count == 2
 
 
 def test_hash_that_returns_belongs_to_the_last_addition(work: WorkTree) -> None:
