@@ -7,6 +7,7 @@ from typing import ClassVar, NamedTuple
 from textual.binding import Binding, BindingType
 from textual.content import Content
 from textual.message import Message
+from textual.timer import Timer
 
 from lockwarden.tui.render.list_columns import Line, measure_line
 from lockwarden.tui.render.listing import RowLayout
@@ -19,6 +20,8 @@ _CURSOR = "▸"
 _HEADING_STYLE = "bold $text-muted"
 _FRAME_WIDTH = 3
 """The border and the scroll bar."""
+_BATCH_INTERVAL = 0.01
+"""The seconds between two batches of rows that are out of view, in which keys are handled."""
 
 
 class LineKey(NamedTuple):
@@ -57,6 +60,9 @@ class ReviewList(LineList[LineKey]):
         self._width_range: tuple[int, int] | None = None
         self._laid_out: tuple[Listing | None, int] = (None, 0)
         self._layout: RowLayout | None = None
+        self._postponed: frozenset[Hashable] = frozenset()
+        """The rows whose lines are only stand-ins."""
+        self._batch_timer: Timer | None = None
         self._lines: dict[LineKey, Line] = {}
         self._contents: dict[tuple[Line, bool], Content] = {}
 
@@ -71,18 +77,45 @@ class ReviewList(LineList[LineKey]):
         width = self.line_width if self.size.width else self.app.size.width
         if self._width_range is not None:
             width = self._width_range[1] - _FRAME_WIDTH
-        if self._laid_out[0] is not listing or self._laid_out[1] != width:
+        if self._laid_out[0] is not listing or self._laid_out[1] != width or self._selected in self._postponed:
             self._laid_out = (listing, width)
             previous, is_beside = self._layout, self._width_range is not None
             self._layout = RowLayout(overview, width - len(_CURSOR), drifting, is_beside=is_beside)
-            rows = self._layout.lay_out(listing.rows, previous)
+            rows = self._layout.lay_out(listing.rows, previous, visible=self._list_near_rows(listing))
             self._lines = {}
             for row, lines in rows:
                 if row.section is not None and listing.has_headings:
                     self._lines.setdefault(LineKey(row.section), ((row.section.value, _HEADING_STYLE),))
                 self._lines.update((LineKey(row.key, number), line) for number, line in enumerate(lines))
             self._fit_to_content()
+            self._postponed = frozenset(self._layout.postponed)
+            self._schedule_batch()
         self.show_entries(tuple(self._lines), None if self._selected is None else LineKey(self._selected))
+
+    def _list_near_rows(self, listing: Listing) -> set[Hashable]:
+        """Return the rows that are in view, and those that scrolling to the selected one can bring into view."""
+        height, top = self.app.size.height, self.scroll_offset.y
+        selected = next((index for index, row in enumerate(listing.rows) if row.key == self._selected), 0)
+        around_selected = listing.rows[max(0, selected - height) : selected + height]
+        in_view = islice(self._lines, top, top + height)
+        return {*(row.key for row in around_selected), *(key.row for key in in_view)}
+
+    def _schedule_batch(self) -> None:
+        if self._postponed and self._batch_timer is None:
+            self._batch_timer = self.set_timer(_BATCH_INTERVAL, self._describe_batch)
+
+    def _describe_batch(self) -> None:
+        """The columns and the scroll bar depend on every row, so the rest is laid out without blocking the keys."""
+        self._batch_timer = None
+        if self._layout is None or not self._postponed:
+            return
+        self._layout.describe_batch()
+        if self._layout.postponed:
+            self._schedule_batch()
+        else:
+            self._laid_out = (None, 0)
+            self._update_lines()
+            self.post_message(self.Scrolled())
 
     def limit_width(self, width_range: tuple[int, int] | None) -> None:
         """Be as wide as the longest row, within the range. With None, the stylesheet decides."""
