@@ -13,7 +13,7 @@ from typing import Final
 from benchmarks.packages import write_package
 from benchmarks.processes import LOCKWARDEN, Usage
 from benchmarks.releases import NAMESPACE, PLATFORMS, ProviderSet, Release
-from benchmarks.roots import verify_lock_file, write_resources, write_root
+from benchmarks.roots import LOCK_FILE, verify_lock_file, write_resources, write_root
 from benchmarks.runner import Runner
 from benchmarks.table import Row
 
@@ -27,6 +27,8 @@ _UNTRACKED_FILES: Final = 40_000
 _GIT: Final = "git -c user.name=B -c user.email=b@b.test -c gc.auto=0"
 _CHECK: Final = "`check -r`, no change"
 _CHECK_BASE: Final = "`check -r --base`, every root upgraded"
+_CHECK_BUMPED: Final = "`check -r --base`, a bump in every root"
+_CHECK_ALL: Final = "`check -r --base`, every provider upgraded"
 _AFFECTED: Final = "`check -r --affected-only`, one upgrade"
 _PINNED: Final = "`check --no-base`, every root upgraded with a pin"
 _JOB_VARIABLES: Final = "CI=true", "GITHUB_BASE_REF=main"
@@ -45,6 +47,8 @@ class Command:
     verify: Callable[[], object] | None = None
     reference: str = _CHECK
     """The title of the command that this one is compared with."""
+    same_change: str = ""
+    """For a second comparison, the title of the `check --base` of the change that this command makes."""
     is_job: bool = False
     """Whether it runs with the variables of a pull request's job."""
 
@@ -52,7 +56,7 @@ class Command:
 class Repository:
     """Every root locks all providers. The branches `one`, `ours` and `theirs` upgrade the first provider.
 
-    `pinned` adds that provider's pin to `theirs`.
+    `pinned` adds that provider's pin to `theirs`, and `bumped` requires its new version. `all` upgrades every provider.
     """
 
     def __init__(self, runner: Runner, roots: int) -> None:
@@ -71,7 +75,13 @@ class Repository:
         self._commit("main", self.roots, self.oldest)
         self._commit("one", self.roots[:1], self.upgraded)
         self._commit("ours", self.roots, [middle[0], *self.oldest[1:]])
+        self._commit("all", self.roots, self.newest)
         self._commit("theirs", self.roots, self.upgraded)
+
+        self._run_shell("git switch -qc bumped theirs")
+        self.raise_constraints()
+        self.raise_constraints(LOCK_FILE)
+        self._run_shell(f"{_GIT} commit -qam bump")
 
         self._run_shell("git switch -qc pinned theirs && git update-ref refs/remotes/origin/main main")
         first = self.oldest[0]
@@ -99,10 +109,10 @@ class Repository:
             file.parent.mkdir(parents=True, exist_ok=True)
             file.touch()
 
-    def raise_constraints(self) -> None:
-        """Require the newest version of the first provider, as a bot would, and leave the lock files alone."""
+    def raise_constraints(self, name: str = "versions.tf") -> None:
+        """Require the newest version of the first provider in one file of each root, as a bot would."""
         for root in self.roots:
-            path = root / "versions.tf"
+            path = root / name
             path.write_text(path.read_text("utf-8").replace("~> 1.0", self.newest[0].version, 1), "utf-8")
 
     def stage_raised_constraints(self) -> None:
@@ -172,6 +182,8 @@ def list_commands(runner: Runner, repository: Repository) -> list[Command]:
         Command("Plain `check` on a branch with one upgrade", ["check"], "one"),
         Command("`check --branch` with one upgrade", ["check", "--branch=one"]),
         Command(_CHECK_BASE, ["check", "-r", "--base=main"], "theirs"),
+        Command(_CHECK_BUMPED, ["check", "-r", "--base=main"], "bumped"),
+        Command(_CHECK_ALL, ["check", "-r", "--base=main"], "all"),
         Command(_PINNED, ["check", "--no-base"], "pinned"),
         Command("The same as a pull request's job", ["check"], "pinned", reference=_PINNED, is_job=True),
         Command("The hook, one upgrade", hook, prepare=repository.stage_one_upgrade),
@@ -197,9 +209,15 @@ def list_commands(runner: Runner, repository: Repository) -> list[Command]:
             fix_hook,
             prepare=repository.stage_raised_constraints,
             verify=has_upgrade,
+            same_change=_CHECK_BUMPED,
         ),
         Command("`upgrade` of one provider", ["upgrade", first.address, "-r"], verify=has_upgrade),
-        Command("`upgrade --all`", ["upgrade", "--all", "-r"], verify=partial(repository.verify, repository.newest)),
+        Command(
+            "`upgrade --all`",
+            ["upgrade", "--all", "-r"],
+            verify=partial(repository.verify, repository.newest),
+            same_change=_CHECK_ALL,
+        ),
         Command("`lock`, nothing to add", ["lock", "-r"]),
         Command(
             "`lock` of another platform",
@@ -273,6 +291,12 @@ def _describe_cost(command: Command, runs: dict[str, list[Usage]]) -> str:
     seconds = statistics.median(usage.cpu_seconds for usage in runs[command.title])
     if command.title == command.reference:
         return f"{seconds:.1f} CPU seconds."
-    pairs = zip(runs[command.title], runs[command.reference], strict=True)
-    ratio = statistics.median(usage.cpu_seconds / reference.cpu_seconds for usage, reference in pairs)
-    return f"{seconds:.1f} CPU seconds, **{ratio:.1f}x** {command.reference.partition(',')[0]}."
+    references = filter(None, (command.reference, command.same_change))
+    ratios = " and ".join(_describe_ratio(command.title, reference, runs) for reference in references)
+    return f"{seconds:.1f} CPU seconds, {ratios}."
+
+
+def _describe_ratio(title: str, reference: str, runs: dict[str, list[Usage]]) -> str:
+    pairs = zip(runs[title], runs[reference], strict=True)
+    ratio = statistics.median(usage.cpu_seconds / other.cpu_seconds for usage, other in pairs)
+    return f"**{ratio:.1f}x** {reference.partition(',')[0]}"

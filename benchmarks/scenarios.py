@@ -81,6 +81,11 @@ def _measure_pull_request(runner: Runner) -> Iterator[Row]:
     yield Row("Cold `check --changed-only`, 1 of 20 providers upgraded", changed_only)
     yield Row("Cold `check` of all 20 providers (2 MB)", runner.measure({"lockwarden": check, **clients}))
 
+    # No user's registry responds at once.
+    runner.registry.latency = 0.05
+    runs = runner.measure({"lockwarden": check, **clients})
+    yield Row("Cold `check` of all 20 providers (2 MB), with 50 ms per response", runs)
+
 
 def _measure_large_package(runner: Runner) -> Iterator[Row]:
     content = runner.providers.content
