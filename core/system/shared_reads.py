@@ -1,7 +1,7 @@
 """Let the steps of a read-only run share what they read from the working tree.
 
-A run is one `check` or `list`, one load of the TUI, or `resolve` before its first write. A step that follows a write
-must not get the same object, because it would miss the edit.
+A run is one `check` or `list`, one load of the TUI, or `fix` or `resolve` before its first write. A step that follows
+a write must not get the same object, because it would miss the edit.
 """
 
 from collections.abc import Callable, Hashable
