@@ -1,15 +1,18 @@
 """What the list of branches checks unasked, what it checks on request, and its keys that run Git."""
 
 import threading
+from pathlib import Path
 
 import pytest
+from end_to_end.support.modules.module_checks import HEADER as MODULE_LOCK_HEADER
 from end_to_end.support.repositories.bot_branches import push_branch, start_team
-from end_to_end.support.repositories.fix_project import PLANTED_H1, PLANTED_ZH, REMOTE_MODULE
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, PLANTED_ZH, REMOTE_MODULE
 from end_to_end.support.repositories.rule_changes import POLICY, render_ban
 from end_to_end.support.tui.branch_list import get_results, play, select_row, wait_for_results
 from servers.https import make_world_handler
 
 from lockwarden.core.commands.branch_review.results import Depth, Standing
+from lockwarden.core.values.module_lock_path import MODULE_LOCK
 from lockwarden.demo.world import Response
 from lockwarden.tui.screens.confirm import ConfirmScreen
 
@@ -47,6 +50,7 @@ def test_only_metadata_is_fetched_until_the_user_verifies_the_branches(team):
     push_branch(team, "stranger", add_strangers_root)
     push_branch(team, "module", add_module_call)
     push_branch(team, "denial", lambda team: project.write({POLICY: team.render_pins("old") + render_ban("3.0.0")}))
+    push_branch(team, "unpinned", lambda team: project.write({POLICY: ""}))
 
     async def scenario(driver):
         seen = len(project.server.journal.requests)
@@ -55,6 +59,7 @@ def test_only_metadata_is_fetched_until_the_user_verifies_the_branches(team):
             **dict.fromkeys(("origin/zh", "origin/key"), Standing.FAILED),
             **dict.fromkeys(("origin/honest", "origin/h1", "origin/module"), Standing.UNVERIFIED),
             "origin/stranger": Standing.INCOMPLETE,
+            "origin/unpinned": Standing.WARNING,
             "origin/denial": Standing.PASSED,
         }
         requests = project.server.journal.requests[seen:]
@@ -146,6 +151,34 @@ def test_a_conflict_is_named_and_an_empty_merge_loses_its_row(team):
 
     with play(scenario):
         team.run(expected=None)
+
+
+def test_cached_packages_give_no_tick_while_the_module_lock_or_a_new_mirror_is_unchecked(team):
+    project = team.project
+    project.publish("old", "new", mirrored=("old", "new"))
+    team.run("check", "--branch", "origin/honest")
+    configuration = Path(project.lockwarden.environment["TF_CLI_CONFIG_FILE"])
+    original = configuration.read_text()
+
+    async def scenario(driver):
+        await driver.press("P")
+        assert await wait_for_results(driver) == {"origin/honest": Standing.PASSED}
+
+        downloads = project.list_downloads()
+        configuration.write_text(f'provider_installation {{\n  network_mirror {{\n    url = "{MIRROR_URL}"\n  }}\n}}\n')
+        await driver.until_shown("1 unverified")
+        assert project.list_downloads() == downloads
+        configuration.write_text(original)
+        await driver.until_shown("1 passed")
+
+        team.merge({MODULE_LOCK: MODULE_LOCK_HEADER})
+        await driver.until_shown("1 unverified", "modules not checked")
+        await driver.press("v")
+        await driver.until_shown("1 passed")
+        await driver.press("q")
+
+    with play(scenario):
+        team.run()
 
 
 def test_offline_contacts_nothing(team):
