@@ -178,7 +178,7 @@ def test_cached_packages_give_no_tick_while_the_module_lock_or_a_new_mirror_is_u
         await driver.press("q")
 
     with play(scenario):
-        team.run()
+        team.run(expected=None)  # The first review may not have seen the last merge yet.
 
 
 def test_offline_contacts_nothing(team):
