@@ -106,13 +106,13 @@ def serve(arguments: tuple[str, ...], port: int, write: bool, use_demo: bool) ->
     "-v", "--verbose", is_flag=True, help="Print the full report, with every hash, instead of opening the TUI."
 )
 @click.option(
-    "--all", "all_scenarios", is_flag=True, help="Use every sample problem instead of the three-step tutorial."
+    "--all", "all_scenarios", is_flag=True, help="Use every sample finding instead of the three-step tutorial."
 )
 def demo(command: str | None, arguments: tuple[str, ...], in_browser: bool, verbose: bool, all_scenarios: bool) -> int:
     """Try Lockwarden offline on sample providers.
 
     Opens a temporary repository with three problems to solve: a bad upgrade, a new signing key and a mirror's
-    package. Without a terminal, prints a summary of every sample problem.
+    package. Without a terminal, prints a summary of every sample finding.
 
     COMMAND is `check`, `list`, `keys`, `pin`, `fix`, `lock` or `upgrade`, followed by its usual options. It runs on a
     fresh copy of that repository, so nothing persists. Your own files, cache and configuration are not used.

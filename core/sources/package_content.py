@@ -30,7 +30,7 @@ _UNPACK_ERRORS: Final = frozenset(
 )
 """Anomalies that prevent Terraform from unpacking an archive."""
 _HINT: Final = (
-    "report the problem to the publisher. If the package came from a mirror or cache, first compare it with "
+    "report this to the publisher. If the package came from a mirror or cache, first compare it with "
     "the one on the origin registry"
 )
 

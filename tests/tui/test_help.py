@@ -71,7 +71,7 @@ async def check_help_search(d: Driver) -> None:
 def test_next_and_previous_problem_are_listed_together() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("question_mark")
-        assert re.search(r"Go to the next problem\s+N\s+Go to the previous problem", d.prose)
+        assert re.search(r"Go to the next finding\s+N\s+Go to the previous finding", d.prose)
 
     drive(app_of(every_verdict()), scenario)
 

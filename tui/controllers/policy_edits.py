@@ -43,7 +43,7 @@ def propose_denial(
         failures.extend(find_new_failures(governed, replace(policy, denials=(*policy.denials, *rules))))
         return add_rule(policy)
 
-    edits = edit_policies(store, reviews, edit, [f"the ban on {subject}"])
+    edits = edit_policies(store, reviews, edit, [f"the denial of {subject}"])
     notes = [f"Denies {subject}", *_describe_failures(failures, reviews)]
     if _has_chosen_base(reviews):
         notes.append(_MERGE_FIRST)
@@ -173,7 +173,7 @@ def propose_unpinning(store: ContextStore, reviews: Sequence[Review], fingerprin
     notes = [f"Unpins key {fingerprint}"]
     if unpinned:
         names = summarize_names(dict.fromkeys(unpinned), _MAX_NAMES)
-        advice = expand_keys("To ban the key instead, go back and press ⟨deny key⟩")
+        advice = expand_keys("To deny the key instead, go back and press ⟨deny key⟩")
         notes.append(f"▲ This is the last pin of {names}, so any key will be accepted, including this one. {advice}")
     notes += _describe_failures(failures, reviews)
     if _has_chosen_base(reviews):

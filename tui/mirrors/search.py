@@ -19,7 +19,7 @@ from lockwarden.tui.mirrors.differences import inflect
 from lockwarden.tui.mirrors.subject import MirrorSubject, has_same_problem
 from lockwarden.tui.state.ports import MirrorAccess
 
-_ABSENCE_HINT: Final = "unless another mirror has your build, press esc and follow the problem's hint"
+_ABSENCE_HINT: Final = "unless another mirror has your build, press esc and follow the finding's hint"
 """The hash may be planted, or the original of a replaced release. Only the main review can tell."""
 _LOCATION_HINT: Final = "check the mirror's URL or directory"
 _GO_ON_HINT: Final = "enter another mirror, or press enter to review the whole mirror instead"

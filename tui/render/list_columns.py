@@ -202,7 +202,7 @@ def stack_details(details: Details, problem_style: str, width: int) -> list[Line
     """Start a line for the tag, for each problem and for the notes."""
     problems = list(details.problems)
     if len(problems) > _MAX_LISTED_PROBLEMS:
-        problems[1:] = [f"and {len(problems) - 1} more problems"]
+        problems[1:] = [f"and {len(problems) - 1} more findings"]
     texts = [(details.tag, MAJOR_STYLE)]
     texts += ((problem, problem_style) for problem in problems)
     texts += ((", ".join(details.notes), QUIET), (details.members, QUIET))

@@ -98,7 +98,7 @@ def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
         case "write":
             return "" if view.overview.unsaved else "no unsaved changes"
         case "finding":
-            return "" if view.listing.has_problems else "no problems in this view"
+            return "" if view.listing.has_problems else "no findings in this view"
         case "about":
             return "" if view.provider is not None or view.concerns else "no provider is selected"
         case "changes_only":

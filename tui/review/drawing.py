@@ -150,7 +150,7 @@ class ReviewRenderer:
         problems = review_list.count_hidden_rows(lambda row: row.attention.is_problem)
         for count, place in zip(problems, ("above", "below"), strict=True):
             if count:
-                notes.append(Content.styled(f"{format_count(count, 'problem')} {place}", "$text-warning"))
+                notes.append(Content.styled(f"{format_count(count, 'finding')} {place}", "$text-warning"))
         # The visible upgrades would otherwise read as the whole change.
         _, changes = review_list.count_hidden_rows(_is_edited_release)
         if changes and not notes:

@@ -61,7 +61,7 @@ class FixScreen(LockPreviewScreen):
         Binding(
             "f", "narrow", "This row only", id="review.fix", tooltip="Fix only the selected row, or the other rows too"
         ),
-        Binding("A", "widen", "Fix all", id="review.accept_all", tooltip="Fix the change and the older problems"),
+        Binding("A", "widen", "Fix all", id="review.accept_all", tooltip="Fix the change and the older findings"),
     ]
 
     def __init__(self, plan: FixPlan) -> None:
@@ -109,7 +109,7 @@ class FixScreen(LockPreviewScreen):
             remaining = self._list_remaining()
             yield from self._render_remaining(remaining[:_MAX_REMAINING], width)
             if rest := remaining[_MAX_REMAINING:]:
-                yield Content(f"  and {format_count(len(rest), 'more problem')}, listed below the diff")
+                yield Content(f"  and {format_count(len(rest), 'more finding')}, listed below the diff")
             hints = list(dict.fromkeys(hint for _, hint in self._plan.refusals))
             # The advice to review an entry adds nothing to the lines above.
             if len(hints) == 1 and not _only_asks_for_review(hints[0]):
@@ -130,7 +130,7 @@ class FixScreen(LockPreviewScreen):
     def _offer_everything(self) -> str:
         subject = "This change also needs"
         if self._plan.section is Section.CHANGE:
-            subject = "Older problems also need"
+            subject = "Older findings also need"
         roots = format_count(self._plan.roots_left_out, "root")
         return expand_keys(f"{subject} a fix in {roots}. Press ⟨accept all⟩ to fix everything")
 

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from lockwarden.core.review.review import Review
 
 _UNCHECKED_OUTCOMES: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
-_RETRY_HINT: Final = "fix the problem reported for this platform, then try again"
+_RETRY_HINT: Final = "fix the finding reported for this platform, then try again"
 
 
 def add_policy_platforms(choice: PlatformChoice, contexts: Iterable[ReviewContext]) -> PlatformChoice:

@@ -143,16 +143,16 @@ EXAMPLES: Final[Mapping[ProblemCode, ProblemExample]] = {
         "Confirm the approval with its author, and merge the branch. The approval applies from then on.",
     ),
     ProblemCode.PROPOSED_STANDARDS: ProblemExample(
-        "A branch lifts a ban on the version that two roots lock.",
+        "A branch removes the `deny` block for the version that two roots lock.",
         _REVIEW,
         "note[proposed-standards]: once this is merged, 2 roots that fail today will pass: dev, prod/app",
         "Check that these roots are meant to pass, and merge the branch.",
     ),
     ProblemCode.ROOTS_WILL_FAIL: ProblemExample(
-        "A branch bans the version that two roots lock.",
+        "A branch denies the version that two roots lock.",
         _REVIEW,
         "warning[roots-will-fail]: once this is merged, 2 roots will fail",
-        "Merge the ban. Then move the roots to another version:",
+        "Merge the `deny` block. Then move the roots to another version:",
         "fix",
     ),
     ProblemCode.NEW_RULES_UNCHECKED: ProblemExample(

@@ -52,7 +52,7 @@ def render_markdown(report: Report) -> str:
     _add_diagnostics(page, report, Severity.NOTE)
     if old := report.old_diagnostics:
         head = ["", f"#### {OLD_PROBLEMS_TITLE}", ""]
-        page.add_section(head, map(_render_diagnostic, old), count=len(old), rank=Rank.MEDIUM, name="old problems")
+        page.add_section(head, map(_render_diagnostic, old), count=len(old), rank=Rank.MEDIUM, name="old findings")
     for section in report.details:
         _add_section(page, section, Rank.UNCHANGED if section.collapsed else Rank.LOW)
     page.add_section(

@@ -138,7 +138,7 @@ class Summary(Struct, frozen=True, kw_only=True):
             return self.counts.describe() if self.counts.total else "no hashes were checked"
         first, *others = self.problems
         if others:
-            return f"{first.describe()}, and {format_count(len(others), 'more problem')}"
+            return f"{first.describe()}, and {format_count(len(others), 'more finding')}"
         return first.describe()
 
 

@@ -45,7 +45,7 @@ def explain_provider(review: Review, address: ProviderAddress) -> Iterator[str]:
         "Sources": _describe_sources(provider),
         "Keys": _describe_keys(review, provider),
         "Hashes": _describe_hashes(review, provider),
-        "Problems": _describe_problems(review, provider),
+        "Findings": _describe_problems(review, provider),
         "Installation": format_coverage(review, provider),
         "Exit code": _explain_exit_code(review, provider, code),
     }

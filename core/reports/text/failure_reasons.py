@@ -24,7 +24,7 @@ def render_failure_reasons(result: RunResult) -> str:
 
     lines = [line for problem in problems[:_MAX_PROBLEMS] for line in _describe(problem)]
     if omitted := problems[_MAX_PROBLEMS:]:
-        lines.append(f"The report on stdout has {format_count(len(omitted), 'more problem')}.")
+        lines.append(f"The report on stdout has {format_count(len(omitted), 'more finding')}.")
     lines.append(f"{report.conclusion.label}: {report.conclusion.text}")
     return join_escaped(lines)
 

@@ -43,7 +43,7 @@ def _report_unread_bans(name: str) -> Problem:
     return Problem(
         code=ProblemCode.DENIAL_NOT_APPLIED,
         severity=Severity.WARNING,
-        message=f"the enclosing policy {name} is invalid or unreadable, so its bans were not applied",
+        message=f"the enclosing policy {name} is invalid or unreadable, so its denials were not applied",
         hint="correct that policy. To see its errors, select it with `--policy`",
         subject=name,
         facts=(name,),

@@ -101,7 +101,7 @@ def test_approved_provider_is_no_older_problem(company):
 
     async def scenario(d):
         await d.until_shown("Ready to commit")
-        assert "older problem" not in d.lines[0]
+        assert "older finding" not in d.lines[0]
 
     open_review(company, scenario)
 

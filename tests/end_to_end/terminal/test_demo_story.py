@@ -43,7 +43,7 @@ async def pin_key(driver: Driver) -> None:
     await driver.press("y")
     await write_preview(driver)
     await expect(driver, "Cannot commit: a hash")
-    await expect(driver, "n Next problem")
+    await expect(driver, "n Next finding")
 
 
 async def approve_package(driver: Driver) -> None:

@@ -188,6 +188,6 @@ def test_header_counts_a_remaining_error_at_any_width(project: Project) -> None:
         await d.until_shown("Write (y)")
         await d.press("y")
         await d.until_shown("To finish")
-        assert "Change solved, 1 older problem" in d.lines[0]
+        assert "Change solved, 1 older finding" in d.lines[0]
 
     repository.open(scenario, size=(50, 24))

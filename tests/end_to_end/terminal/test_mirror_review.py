@@ -337,7 +337,7 @@ def test_approval_continues_after_an_edit_during_the_preview(project: Project) -
         project.write({POLICY: (project.directory / POLICY).read_text() + "# note\n"})
         await d.press("r")
         await d.until_shown("Ready to commit")
-        assert "older problem" not in d.lines[0]
+        assert "older finding" not in d.lines[0]
 
     mirror_own_builds(project, [LINUX]).open(scenario, source=WITH_MIRROR)
     assert len(read_approved(project)) == 4

@@ -220,7 +220,7 @@ def test_another_mirror_is_searched_too(compared_mirror, tmp_path):
     async def scenario(d):
         await search(d, str(tmp_path / "empty"))
         assert f"this mirror does not have {NAME} {OLD}" in d.prose
-        assert "follow the problem's hint" not in d.prose
+        assert "follow the finding's hint" not in d.prose
         await d.fill(mirror.source)
         await press(d, "enter")
         assert list_selected(d) == {LINUX}

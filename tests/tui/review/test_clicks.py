@@ -29,7 +29,7 @@ async def check_list_table_and_footer_are_clickable(d: Driver) -> None:
 
 
 async def check_second_line_selects_its_row(d: Driver) -> None:
-    await click_text(d, "more problems")
+    await click_text(d, "more findings")
     assert d.provider.address == EDGE.address
 
 

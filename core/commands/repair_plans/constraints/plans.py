@@ -307,7 +307,7 @@ def _blame(reason: str, culprits: Sequence[Move], readers: Sequence[Move]) -> st
 def _build_group_error(refusals: Mapping[_Member, FixRefusedError]) -> FixRefusedError:
     names = _name_roots(refusals)
     message = f"the root shares a version constraint with {names}, which could not be upgraded"
-    hint = f"resolve the problem in {names}, then try again"
+    hint = f"resolve the finding in {names}, then try again"
     if all(isinstance(error, FixIncompleteError) for error in refusals.values()):
         return FixIncompleteError(message, hint=hint)
     return FixRefusedError(message, hint=hint)

@@ -14,7 +14,7 @@ def compare_denials(old: Policy, new: Policy) -> Iterator[RuleChange]:
     old_bans, new_bans = _Bans(old.denials), _Bans(new.denials)
     for rule in old.denials:
         if not new_bans.implies(rule):
-            text = f"the ban on {_describe(rule)} is removed or narrowed"
+            text = f"the denial of {_describe(rule)} is removed or narrowed"
             yield RuleChange(text=text, is_weaker=True, old_rule=rule.rule)
     for rule in new.denials:
         if not old_bans.implies(rule):

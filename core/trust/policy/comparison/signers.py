@@ -19,7 +19,7 @@ def compare_pins(old: Policy, new: Policy) -> Iterator[RuleChange]:
 
     # 1. Without any pin, every key is accepted, including the one that the author may have meant to ban.
     if old_keys and not new_keys:
-        hint = "to ban the key instead, add a `deny` block"
+        hint = "to deny the key instead, add a `deny` block"
         if old_keys.keys() <= {rule.signing_key for rule in new.denials}:
             hint = "pin the publisher's new key"
         text = "no key is pinned any more, so any key is accepted"

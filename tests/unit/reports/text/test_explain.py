@@ -206,12 +206,12 @@ def test_problems_section_has_hints_and_omits_changes() -> None:
     )
     bare = replace(problem, message="it is bare", hint="", source="")
     review = review_entries([locked(*GOOD_HASHES)], audit(replace(origin(), problems=(problem, bare))))
-    assert get_section(review, "Problems") == [
+    assert get_section(review, "Findings") == [
         "warning: it is odd (registry.example.test)",
         "  → look",
         "warning: it is bare",
     ]
-    assert "Problems" not in explain(swapped())
+    assert "Findings" not in explain(swapped())
 
 
 def test_installation_section_appears_only_for_problems() -> None:

@@ -100,7 +100,7 @@ def test_pending_provider_cannot_be_decided() -> None:
     assert "not been audited yet" in explain_disabled("decide", current, select(current, EDGE.address))
     assert explain_disabled("accept", current, view(current)) == "no new hashes to add for this provider"
     assert explain_disabled("accept_all", current, view(current)) == "no new hashes to add for any provider"
-    assert explain_disabled("finding", current, view(current)) == "no problems in this view"
+    assert explain_disabled("finding", current, view(current)) == "no findings in this view"
 
 
 def test_undo_and_redo_need_history() -> None:
