@@ -169,6 +169,14 @@ def test_a_verification_renews_the_branches_that_need_the_same_packages():
     assert run_jobs(board, NEW_KEY) == "b"
 
 
+def test_a_verification_that_is_requested_during_the_branchs_first_check_follows_it():
+    board = make_board("a")
+    job = board.start_job("", NOW)
+    board.request_verification(board.branches)
+    board.receive(job, UNVERIFIED, NOW)
+    assert run_jobs(board, PASSED) == "A"
+
+
 def test_a_verification_is_not_carried_over_to_a_new_commit():
     board = make_board("a")
     board.request_verification(board.branches)
