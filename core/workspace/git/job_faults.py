@@ -20,6 +20,7 @@ from lockwarden.core.workspace.git.job_checkouts import (
 from lockwarden.core.workspace.git.job_fetches import (
     has_fetched_since_checkout,
     has_just_fetched,
+    is_in_last_fetch,
     is_reused,
     list_last_fetch,
 )
@@ -128,12 +129,14 @@ def assess_missed_fetch(job: PullRequestJob, git: Git, tip: str) -> Finding:
     fetched = list_last_fetch(git)
     if fetched is None:
         return Finding.POSSIBLE if job.target_fetch is TargetFetch.BY_STEP else Finding.RULED_OUT
-    if any((ref.id, ref.branch) == (tip, job.target) for ref in fetched):
+    if is_in_last_fetch(git, job.target, tip):
         return Finding.RULED_OUT
 
     # 3. A step's fetch replaces the list, even if it fails. What was fetched before it is then unknown.
     commits = job.commits or (resolve_commit(git, "HEAD").id,)
-    is_by_system = any(ref.id in commits for ref in fetched) and not has_fetched_since_checkout(git)
+    # A step may fetch the pull request's own branch and check it out, which leaves the same times as the system does.
+    system_ids = (ref.id for ref in fetched if job.may_fetch_head_by_branch or not ref.branch)
+    is_by_system = any(id_ in commits for id_ in system_ids) and not has_fetched_since_checkout(git)
     return _assess_job_without_target(job, git) if is_by_system else Finding.POSSIBLE
 
 
@@ -160,4 +163,4 @@ def describe_target(job: PullRequestJob, state: str) -> str:
 
 
 def advise_fetch(fetch: str) -> str:
-    return f"run `{escape_controls(fetch)}` before the check"
+    return f"run `{escape_controls(fetch)}` directly before the check"

@@ -10,6 +10,8 @@ from lockwarden.core.workspace.git.merge_sides import find_git_directory
 
 MAX_STEP_SECONDS: Final = 600
 """How far apart a fetch and the next step may be, if nothing else shows that they belong to one job."""
+_SYSTEM_CHECKOUT: Final = "^checkout: .* to ([0-9a-f]{40,}|FETCH_HEAD)$"
+"""The reflog entry of a CI system's checkout. A step that visits another branch names that branch."""
 _OPERATION: Final = "read what the job has fetched"
 
 
@@ -33,6 +35,11 @@ def list_last_fetch(git: Git) -> list[FetchedRef] | None:
         name, _, url = rest.partition(" of ")
         fetched.append(FetchedRef(id=line.partition("\t")[0], branch=name[1:-1] if kind == "branch" else "", url=url))
     return fetched
+
+
+def is_in_last_fetch(git: Git, branch: str, tip: str) -> bool:
+    """Raises GitError."""
+    return any((ref.id, ref.branch) == (tip, branch) for ref in list_last_fetch(git) or ())
 
 
 def list_branch_sources(git: Git, branch: str, tip: str) -> list[str]:
@@ -68,8 +75,8 @@ def has_just_fetched(git: Git) -> bool:
 
 def is_reused(git: Git) -> bool:
     """Return whether an earlier job has used the clone. Raises GitError."""
-    result = git.run("rev-list", "--walk-reflogs", "--grep-reflog=^checkout: ", "HEAD", "--", operation=_OPERATION)
-    commits = set(result.stdout.split())
+    arguments = ("--walk-reflogs", "--extended-regexp", f"--grep-reflog={_SYSTEM_CHECKOUT}", "HEAD", "--")
+    commits = set(git.run("rev-list", *arguments, operation=_OPERATION).stdout.split())
     # A job that builds the same commit again fetches, but adds nothing to the reflog.
     is_rebuild = _read_time(git, "FETCH_HEAD") - _read_time(git, "logs/HEAD") > MAX_STEP_SECONDS
     return len(commits) > 1 or (bool(commits) and is_rebuild)

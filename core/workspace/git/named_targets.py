@@ -27,7 +27,7 @@ from lockwarden.core.workspace.git.job_faults import (
     lacks_head,
     read_merged_target,
 )
-from lockwarden.core.workspace.git.job_fetches import list_branch_sources
+from lockwarden.core.workspace.git.job_fetches import is_in_last_fetch, list_branch_sources
 from lockwarden.core.workspace.git.model import AutomaticBase
 from lockwarden.core.workspace.git.pull_request_jobs import Fork, PullRequestJob
 from lockwarden.core.workspace.git.repository import Repository
@@ -116,8 +116,10 @@ def _name_repository(url: str) -> tuple[str, ...]:
 
 def _describe_staleness(job: PullRequestJob, git: Git, tip: str) -> str:
     """Return an empty string if nothing shows that the branch is stale."""
+    # If a pull request gets another target, GitHub keeps the merge with the old one until the next push.
+    # So that merge says nothing against a branch that has just been fetched.
+    merged_target = "" if is_in_last_fetch(git, job.target, tip) else read_merged_target(job, git)
     # `target_commit` is not required, because a queue's entry builds on commits that the target does not have yet.
-    merged_target = read_merged_target(job, git)
     if assess_lag(git, tip, merged_target or job.known_commit) is Finding.EVIDENT:
         return OUT_OF_DATE
     # A branch that has the target's current commit needs no fetch.

@@ -80,6 +80,8 @@ class PullRequestJob(Struct, frozen=True, kw_only=True):
     target_fetch: TargetFetch = TargetFetch.BY_SYSTEM
     clones_branches: bool = False
     """Whether the job that makes the clone may get every branch with it."""
+    may_fetch_head_by_branch: bool = False
+    """Whether the system may fetch the pull request's branch, instead of a commit ID or a ref of its own."""
     may_skip_fetch: bool = False
     """Whether the job may start in a reused clone without any fetch."""
     setting: str = ""
@@ -259,6 +261,7 @@ def _read_buildkite(environ: Mapping[str, str]) -> PullRequestJob | None:
         target_commit=_keep_id(environ.get("BUILDKITE_MERGE_QUEUE_BASE_COMMIT", "")),
         target_fetch=TargetFetch.BY_SYSTEM if is_fetched else TargetFetch.BY_STEP,
         clones_branches=True,
+        may_fetch_head_by_branch=not commit,
         may_skip_fetch=environ.get("BUILDKITE_GIT_SKIP_FETCH_EXISTING_COMMITS") == "true",
     )
 
@@ -282,6 +285,7 @@ def _read_jenkins(environ: Mapping[str, str]) -> PullRequestJob | None:
         may_lack_commits=True,  # Each agent makes its own merge.
         target_fetch=TargetFetch.WITH_CLONE,
         clones_branches=True,
+        may_fetch_head_by_branch=True,
     )
 
 
@@ -298,8 +302,9 @@ def _read_atlantis(environ: Mapping[str, str]) -> PullRequestJob | None:
     setting = "set `checkout-strategy: merge` in the server's configuration"
     repository, source = name_repository("BASE"), name_repository("HEAD")
     commit = _keep_id(environ.get("HEAD_COMMIT", ""))
-    # Atlantis updates a reused clone only after the pre-workflow hooks. Only a hook has this variable.
-    is_hook = "OUTPUT_STATUS_FILE" in environ
+    # Atlantis updates a reused clone only after the pre-workflow hooks.
+    # Every hook has the first variable, and a post-workflow hook also has the second.
+    is_early_hook = "OUTPUT_STATUS_FILE" in environ and "COMMAND_HAS_ERRORS" not in environ
     return PullRequestJob(
         target=target,
         target_repository=repository,
@@ -308,9 +313,9 @@ def _read_atlantis(environ: Mapping[str, str]) -> PullRequestJob | None:
         commits=_keep_ids(commit),
         may_lack_commits=True,
         head_commit=commit,
-        target_fetch=TargetFetch.BY_STEP if is_hook else TargetFetch.BY_SYSTEM,
-        may_skip_fetch=is_hook,
-        setting="" if is_hook else setting,
+        target_fetch=TargetFetch.BY_STEP if is_early_hook else TargetFetch.BY_SYSTEM,
+        may_skip_fetch=is_early_hook,
+        setting="" if is_early_hook else setting,
     )
 
 

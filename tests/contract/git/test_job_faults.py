@@ -139,6 +139,33 @@ class TestStaleTarget:
         set_ages(work, **{"logs/HEAD": HOUR})
         assert list_accepted(work, start_job(work, server, "Jenkins")) == NEITHER
 
+    @pytest.mark.parametrize(("system", "expected"), [("Buildkite", ONLY_NAMED), ("Jenkins", BOTH)])
+    def test_step_that_visits_the_target_has_not_reused_the_clone(self, home, server, system, expected):
+        work = clone(home, server)
+        variables = start_job(work, server, system)
+        work.git("checkout", "main")
+        work.git("checkout", "-")
+        assert list_accepted(work, variables) == expected
+
+    @pytest.mark.parametrize(
+        ("system", "expected"), [("GitLab", ONLY_NAMED), ("Buildkite", NEITHER), ("Jenkins", NEITHER)]
+    )
+    def test_fetch_of_the_own_branch_is_a_steps_unless_the_system_may_do_that(self, home, server, system, expected):
+        work = clone(home, server)
+        start_job(work, server, system)
+        push_to_topic(server)
+        work.git("fetch", "origin", "topic")
+        work.git("checkout", "FETCH_HEAD")
+        set_ages(work, FETCH_HEAD=5, index=4)
+        variables = job_variables(system, work) | {"GIT_COMMIT": work.git("rev-parse", "HEAD")}
+        assert list_accepted(work, variables) == expected
+
+    def test_only_atlantiss_hook_before_the_workflow_needs_a_fetch(self, home, server):
+        work = clone(home, server)
+        variables = start_job(work, server, "Atlantis") | {"OUTPUT_STATUS_FILE": "status"}
+        assert list_accepted(work, variables) == NEITHER
+        assert list_accepted(work, variables | {"COMMAND_HAS_ERRORS": "false"}) == BOTH
+
     def test_gitlabs_runner_gets_no_branch_with_its_clone(self, home, server):
         work = clone(home, server)
         variables = start_job(work, server, "GitLab")
@@ -151,7 +178,7 @@ class TestStaleTarget:
     )
     def test_job_without_a_fetch_does_not_trust_an_earlier_one(self, home, server, system, variable):
         work = clone(home, server)
-        work.git("checkout", "develop")
+        work.git("checkout", server.git("rev-parse", "develop"))
         variables = start_job(work, server, system) | {variable: "true"}
         work.git("fetch", "origin", FETCH_TARGET)
         for ages in ({"HEAD": 2 * HOUR, "FETCH_HEAD": HOUR}, {"FETCH_HEAD": 20, "HEAD": 10}):
@@ -261,6 +288,19 @@ class TestGitHubsEvents:
 
         work.git("update-ref", MAIN, f"{MAIN}~1")
         assert list_accepted(work, variables) == NEITHER
+
+    def test_merge_with_an_earlier_target_is_no_evidence_against_a_fetched_branch(self, home, server):
+        variables = self.describe_stack(home, server, "pull_request")
+        head, base = ({"ref": ref, "sha": server.git("rev-parse", ref)} for ref in ("staging", "main"))
+        describe_event(home, server, head=head, base=base)
+        work = clone(home, server, "--branch=merged")
+        follow(work, find_refusal(variables, work).hint)
+        assert find_refusal(variables, work) is None
+
+        # A mirror that lags behind the event's own base is still refused.
+        server.git("update-ref", "refs/heads/main", "main~1")
+        work.git("fetch", "origin", FETCH_TARGET)
+        assert find_refusal(variables, work)
 
     def test_lower_layer_does_not_stand_in_for_the_trunk(self, home, server):
         variables = self.describe_stack(home, server, "pull_request")

@@ -113,6 +113,17 @@ def test_fix_hook_in_a_job_ends_with_the_checking_hooks_result(team, pinned_on_m
     assert "not compared" in without_target.err
 
 
+@pytest.mark.parametrize("hook", [("check", "--base=HEAD"), ("fix",)], ids=["check", "fix"])
+def test_range_that_starts_at_the_target_is_refused_without_the_head(team, tmp_path, hook):
+    clone = clone_change(team, tmp_path / "job")
+    git(clone, "checkout", "main")
+    job = describe_job(team, clone) | {"GITHUB_EVENT_PATH": str(tmp_path / "event.json")}
+    (tmp_path / "event.json").write_text(json.dumps({"pull_request": {"head": {"sha": job["GITHUB_SHA"]}}}))
+    job |= {"PRE_COMMIT": "1", "PRE_COMMIT_FROM_REF": "origin/main", "PRE_COMMIT_TO_REF": "HEAD"}
+    refused = team.project.lockwarden.run(*hook, "--names-follow", "--", folder=clone, expected=2, **job)
+    assert job["GITHUB_SHA"] in refused.err
+
+
 def test_hook_in_a_partial_clone_still_reviews_what_a_step_has_changed(team, tmp_path):
     team.project.write({"README.md": "Only main has this file"})
     team.merge()
