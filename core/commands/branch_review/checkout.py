@@ -195,7 +195,8 @@ def _merge(
         return _Merge(branch.commit, replace(branch, is_behind=True, merge_problem=problem))
     if isinstance(merge, Conflict):
         branch = replace(branch, is_behind=True, conflicts=merge.paths)
-        problem = report_conflict(branch, commands.format_merge(base), is_guess=is_guess)
+        endangered = commands.list_endangered_files(merge.paths)
+        problem = report_conflict(branch, commands.format_merge(base), endangered, is_guess=is_guess)
         return _Merge(branch.commit, replace(branch, merge_problem=problem))
     if merge.is_empty:
         raise build_empty_error(f"merging {escape_controls(branch.name)} leaves {escape_controls(base.name)} as it is")

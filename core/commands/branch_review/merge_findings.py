@@ -9,12 +9,18 @@ from lockwarden.core.values.text.amounts import summarize_names
 from lockwarden.core.values.text.printable import escape_controls
 
 
-def report_conflict(branch: ReviewedBranch, merge_command: str, *, is_guess: bool) -> Problem:
+def report_conflict(branch: ReviewedBranch, merge_command: str, endangered: list[str], *, is_guess: bool) -> Problem:
+    """`endangered` has the user's untracked files that `merge_command` would overwrite."""
     base = escape_controls(branch.base)
     paths = tuple(map(escape_controls, branch.conflicts))
-    hint = f"have its author or bot update the branch, or run `{branch.switch_command} && {merge_command}`"
-    if any(path.endswith(LOCK_FILE_NAME) for path in paths):
-        hint += ". Then merge the lock files with Lockwarden's `resolve` command"
+    hint = "have its author or bot update the branch"
+    if endangered:
+        names = summarize_names(tuple(map(escape_controls, endangered)), 3)
+        hint += f". Do not merge it in this checkout, because Git would overwrite your untracked {names}"
+    else:
+        hint += f", or run `{branch.switch_command} && {merge_command}`"
+        if any(path.endswith(LOCK_FILE_NAME) for path in paths):
+            hint += ". Then merge the lock files with Lockwarden's `resolve` command"
     return Problem(
         code=ProblemCode.BRANCH_CONFLICT,
         severity=Severity.WARNING,

@@ -1,6 +1,7 @@
 """The Git commands that give the user the reviewed files. They neither destroy a file nor run the branch's code."""
 
 import os
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
@@ -26,7 +27,7 @@ class SwitchCommands:
 
     def __init__(self, repository: Repository) -> None:
         self._repository = repository
-        self._git = f"git -c core.hooksPath={os.devnull}" if _has_hooks_in_checkout(repository) else "git"
+        self._git = f"git -c core.hooksPath={os.devnull}" if _may_hooks_run_branch(repository) else "git"
 
     def format_switch(self, branch: Commit) -> str:
         """Return a command that checks out exactly this commit, on its branch if possible."""
@@ -37,6 +38,20 @@ class SwitchCommands:
     def format_merge(self, base: Commit) -> str:
         name = quote_word(base.name) if _can_be_pasted(base.name) else base.id[:_SHORT_ID_LENGTH]
         return f"{self._git} merge {_KEEP_IGNORED} --no-edit {name}"
+
+    def list_endangered_files(self, conflicts: Sequence[str]) -> list[str]:
+        """Return the user's untracked and ignored files that a merge with these conflicts would overwrite.
+
+        `git merge` honours `--no-overwrite-ignore` only in a fast-forward. If the target has renamed a directory, the
+        merge moves the branch's new files there, so the switch has not tested their paths.
+        """
+        git, top = self._repository.git, self._repository.root
+        existing = [path for path in conflicts if os.path.lexists(top / path)]
+        if not existing:
+            return []
+        listing = git.check_output("ls-files", "-z", operation="list the tracked files")
+        tracked = set(os.fsdecode(listing).split("\0"))
+        return [path for path in existing if path not in tracked]
 
 
 def _can_be_pasted(name: str) -> bool:
@@ -60,8 +75,8 @@ def find_switch_name(repository: Repository, branch: Commit) -> str:
         return name if list_remote_copies(repository.git, name) == [branch.ref] else ""
 
 
-def _has_hooks_in_checkout(repository: Repository) -> bool:
-    """Return whether a switch replaces the hooks with the branch's. Some teams link `.git/hooks` to the checkout."""
+def _may_hooks_run_branch(repository: Repository) -> bool:
+    """Return whether a hook of the switch or the merge could run the branch's code."""
     git, top = repository.git, repository.root
     listing = git.run("config", "-z", "--type=path", "--get-all", "core.hooksPath", operation=_OPERATION).stdout
     # The last value is the one that turns the hooks off for Lockwarden's own commands.
@@ -72,6 +87,10 @@ def _has_hooks_in_checkout(repository: Repository) -> bool:
         common = git.check_output("rev-parse", "--git-common-dir", operation=_OPERATION)
         directory = top / os.fsdecode(common.removesuffix(b"\n")) / "hooks"
 
-    # The branch can also replace a symlink on the way, so the path counts both as written and as resolved.
-    paths = (os.path.normpath(directory), *(os.path.realpath(directory / name) for name in _HOOKS))
+    # 1. The user's own hook can run a file of the checkout, as pre-commit's does with `.pre-commit-config.yaml`.
+    if any(os.path.lexists(directory / name) for name in _HOOKS):
+        return True
+
+    # 2. The branch can add a hook, or replace a symlink on the way. So the path counts as written and as resolved.
+    paths = (os.path.normpath(directory), os.path.realpath(directory))
     return any(path.is_relative_to(top) and not path.is_relative_to(top / ".git") for path in map(Path, paths))

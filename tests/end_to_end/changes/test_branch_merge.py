@@ -105,6 +105,7 @@ def test_a_conflict_never_passes_and_hides_no_failure(team, on_branch, on_main, 
     assert (report["branch"]["conflicts"], report["branch"]["merged"]) == ([path], False)
     (problem,) = report["lock_files"][-1]["problems"]
     assert (problem["code"], "--base" in problem["hint"]) == ("branch-conflict", True)
+    assert "git merge" in problem["hint"]
 
 
 def test_a_merge_that_changes_nothing_is_no_review(team):
@@ -218,8 +219,42 @@ def test_a_hint_overwrites_no_ignored_file(team):
     assert (team.project.directory / "terraform.tfstate").read_text() == "mine"
 
 
+@pytest.mark.parametrize("has_own_state", [True, False])
+def test_no_merge_is_offered_that_would_move_a_file_onto_an_ignored_one(team, has_own_state):
+    team.merge({".gitignore": "*.tfstate\n"})
+
+    def commit_state(team):
+        team.project.write({"dev/terraform.tfstate": "theirs"})
+        team.git("add", "--force", "dev/terraform.tfstate")
+
+    push_branch(team, "bot", commit_state)
+    team.git("mv", "dev", "live")
+    team.merge()
+    if has_own_state:
+        team.project.write({"live/terraform.tfstate": "mine"})
+
+    report = review(team, "--format", "json", expected=3).report
+
+    assert report["branch"]["conflicts"] == ["live/terraform.tfstate"]
+    assert ("git merge" in json.dumps(report)) is not has_own_state
+
+
+def test_a_hints_merge_runs_no_script_of_the_branch_through_the_users_hook(team, tmp_path):
+    script = {"lint.sh": f"touch {tmp_path / 'ran'}\n"}
+    push_branch(team, "bot", lambda team: (team.lock("dev", "new", PLANTED_H1), team.project.write(script)))
+    team.merge(NEWS)
+    team.git("config", "user.name", "Reviewer")
+    team.git("config", "user.email", "reviewer@example.test")
+    team.project.write({".git/hooks/commit-msg": "#!/bin/sh\nsh lint.sh\n"})
+    (team.project.directory / ".git/hooks/commit-msg").chmod(0o755)
+
+    command = re.search(r"`(git [^`]* merge [^`]+)`", review(team, expected=1).out)[1]
+
+    assert (paste(team, command).returncode, (tmp_path / "ran").exists()) == (0, False)
+
+
 @pytest.mark.parametrize("setup", ["setting", "symlink", "outside"])
-def test_a_hint_runs_only_the_users_own_hooks(team, tmp_path, setup):
+def test_a_hint_runs_no_hook(team, tmp_path, setup):
     top = team.project.directory
 
     def add_hook(directory):
@@ -236,7 +271,7 @@ def test_a_hint_runs_only_the_users_own_hooks(team, tmp_path, setup):
         team.git("config", "core.hooksPath", "hooks" if setup == "setting" else str(tmp_path / "own"))
 
     assert paste(team, re.search(r"`(git [^`]*switch [^`]+)`", review(team, expected=1).out)[1]).returncode == 0
-    assert (tmp_path / "ran").exists() is (setup == "outside")
+    assert not (tmp_path / "ran").exists()
 
 
 def test_a_branch_may_repair_the_policy(team):
