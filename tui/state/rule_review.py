@@ -48,7 +48,7 @@ def with_weighed_result(files: Files, weighed: RunResult) -> Files:
     files = replace(files, checkout_code=ExitCode.OK)
     if base is not None and base.fails_only_without_it:
         return _fail_under_own_rules(files, weighed.exit_code)
-    if base is not None and base.excused_roots:
+    if base is not None and (base.excused_roots or base.unqueried_roots):
         return replace(_excuse_failing_roots(files, weighed), excusing_base=base)
     return files
 

@@ -1,7 +1,7 @@
 """Describe the results of a check for `weigh_rules`, and build the result that it has chosen."""
 
 import os
-from collections.abc import Container, Sequence
+from collections.abc import Container, Iterable, Sequence
 from itertools import filterfalse
 from typing import Final
 
@@ -40,16 +40,24 @@ def build_result(answer: Answer, change: RunResult, checkout: RunResult | None, 
     if checkout is None or answer is Answer.CHANGE:
         return replace(change, chosen_base=chosen)
     if answer is Answer.CHECKOUT:
-        return replace(checkout, chosen_base=replace(chosen, fails_only_without_it=True))
+        chosen = replace(chosen, fails_only_without_it=True, unqueried_roots=_count_unqueried(checkout.files))
+        return replace(checkout, chosen_base=chosen)
     if answer is Answer.BOTH_PASS:
         left_out = tuple(item for item in change.left_out if not item.is_in_other_repository)
         return replace(change.with_left_out(left_out), chosen_base=chosen)
+    failing = {file.path for file in _list_failing(change)}
+    unqueried = _count_unqueried(file for file in checkout.files if file.path in failing)
     return replace(
         change,
         files=_excuse(change.files, checkout.files),
         unlocked_roots=_excuse(change.unlocked_roots, checkout.unlocked_roots),
-        chosen_base=replace(chosen, excused_roots=len(_list_failing(change))),
+        chosen_base=replace(chosen, excused_roots=len(failing) - unqueried, unqueried_roots=unqueried),
     )
+
+
+def _count_unqueried(at_checkout: Iterable[FileResult]) -> int:
+    """The evaluation of the checkout skips only the entries that need a new mirror."""
+    return sum(file.review is not None and bool(file.review.skipped) for file in at_checkout)
 
 
 def _fails_only_what_is_unchanged(result: RunResult) -> bool:

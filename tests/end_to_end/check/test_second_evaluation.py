@@ -8,6 +8,7 @@ from end_to_end.support.mirrors.own_builds import OWN
 from end_to_end.support.repositories.fix_project import MIRROR_URL, drop_zh, list_codes
 from end_to_end.support.repositories.rule_changes import MAIN, POLICY, Team, render_ban
 from end_to_end.support.repositories.trust_setups import IN_HOUSE, MIRROR, TRUSTED_MIRROR
+from end_to_end.support.tui.tui_state import tui_without_screen
 
 from lockwarden.cli.shared.early_findings import EarlyFindings
 from lockwarden.core.audit.batch import audit_files
@@ -65,6 +66,58 @@ class TestNewMirror:
     def test_withdrawn_trust_still_fails(self, project):
         team = start_branch(project, IN_HOUSE + TRUSTED_MIRROR, OWN)
         commit(team, {POLICY: IN_HOUSE + MIRROR.replace(MIRROR_URL, f"{MIRROR_URL}other/")})
+        run_job(team, expected=1)
+
+
+class TestRepairByANewMirror:
+    DEAD_URL = "https://gone.example.test/"  # The test proxy refuses this host.
+    WORKING = IN_HOUSE + TRUSTED_MIRROR
+    DEAD = WORKING.replace(MIRROR_URL, DEAD_URL)
+    MISSING = WORKING.replace(f'mirrors = ["{MIRROR_URL}"]\n', "")
+
+    @pytest.mark.parametrize("old", [DEAD, MISSING, UNUSED_BAN], ids=["dead", "missing", "undeclared"])
+    def test_passes_and_says_what_was_skipped(self, project, old):
+        team = start_branch(project, old, OWN)
+        commit(team, {POLICY: self.WORKING})
+
+        result, hosts = run_job(team, expected=0)
+
+        assert ("new-rules-unchecked" in list_codes(result.out), "mirror" in hosts) == (True, False)
+        assert ("not verified" in result.out, "``" in result.out) == (True, False)
+        assert "--changed-only" not in result.out + run_job(team, "--format=junit", expected=0)[0].out
+        assert run_job(team, "--format=json", expected=0)[0].report["skipped_entries"] == 1
+        with tui_without_screen():
+            team.run()
+
+    def test_needs_the_dead_mirror_to_be_dropped(self, project):
+        team = start_branch(project, self.DEAD, OWN)
+        commit(team, {POLICY: self.DEAD + self.WORKING})
+        run_job(team, expected=3)
+
+    def test_needs_a_new_mirror(self, project):
+        team = start_branch(project, self.DEAD, OWN)
+        commit(team, {POLICY: self.MISSING})
+        run_job(team, expected=3)
+
+    def test_passes_no_new_hash(self, project):
+        team = start_branch(project, self.DEAD, OWN)
+        team.lock("dev", "new")
+        commit(team, {POLICY: self.WORKING})
+        run_job(team, expected=3)
+
+    def test_hides_no_denied_release(self, project):
+        team = start_branch(project, self.DEAD, OWN)
+        commit(team, {POLICY: self.WORKING + render_ban("1.0.0")})
+        assert run_job(team, expected=None)[0].code in {1, 3}
+
+    def test_excuses_no_registry_that_was_not_queried(self, project):
+        team = start_branch(project, UNUSED_BAN)
+        commit(team, {POLICY: MIRROR})
+        run_job(team, "--offline", expected=3)
+
+    def test_excuses_no_hash_that_the_registry_rejects(self, project):
+        team = start_branch(project, UNUSED_BAN, OWN)
+        commit(team, {POLICY: MIRROR + TRUSTED_MIRROR})
         run_job(team, expected=1)
 
 
