@@ -121,8 +121,11 @@ def test_a_merged_branch_stays_away_after_main_has_moved_on_but_a_rollback_is_li
     for version in ("1.1.0", "1.1.5", "1.2.0", "1.3.0"):
         commit_files(work, upgrade(version))
     add_branch(work, "rollback", upgrade("1.1.0"))
+    gauge = {f"prod/{LOCK}": lock_text(HASH, name="gauge", version="2.0.0")}
+    add_branch(work, "partly-merged-rollback", upgrade("1.1.0") | gauge)
+    commit_files(work, gauge)
 
-    assert describe(work).keys() == {"with-new-rule", "other-root", "rollback"}
+    assert describe(work).keys() == {"with-new-rule", "other-root", "rollback", "partly-merged-rollback"}
 
 
 def test_rules_requirements_and_module_calls_are_listed_but_resources_are_not(work: WorkTree) -> None:
