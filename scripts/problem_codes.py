@@ -33,13 +33,7 @@ def _render_index() -> Iterator[str]:
     yield _HEAD
     for title, table in PROBLEM_CATEGORIES.items():
         yield f"## {title}\n"
-        for code in sorted(table):
-            link = f"- [`{code}`]({get_category_page(title)}#{code})"
-            only_repeats_code = set(table[code].title.lower().split()) <= set(code.split("-"))
-            if only_repeats_code:
-                yield link
-            else:
-                yield f"{link}: {table[code].title}"
+        yield from (f"- [`{code}`]({get_category_page(title)}#{code})" for code in sorted(table))
         yield ""
 
 

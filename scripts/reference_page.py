@@ -30,8 +30,7 @@ def page() -> str:
 
 def _render_lines() -> Iterator[str]:
     yield from (_HEAD, "## Commands\n")
-    contents = ((_link_command(name), _escape(command.get_short_help_str(_WIDTH))) for name, command in walk_commands())
-    yield from _format_table(("Command", "Description"), contents)
+    yield from (f"- {_link_command(name)}" for name, _ in walk_commands())
     described: dict[HelpRecord, str] = {}
     for name, command in walk_commands():
         own, shared = split_options(command)

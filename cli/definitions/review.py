@@ -111,7 +111,7 @@ def serve(arguments: tuple[str, ...], port: int, write: bool, use_demo: bool) ->
 def demo(command: str | None, arguments: tuple[str, ...], in_browser: bool, verbose: bool, all_scenarios: bool) -> int:
     """Try Lockwarden offline on sample providers.
 
-    Opens a temporary repository with three problems to solve: a bad upgrade, a new signing key and a mirror's
+    Opens a temporary repository with three findings to solve: a bad upgrade, a new signing key and a mirror's
     package. Without a terminal, prints a summary of every sample finding.
 
     COMMAND is `check`, `list`, `keys`, `pin`, `fix`, `lock` or `upgrade`, followed by its usual options. It runs on a

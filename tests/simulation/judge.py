@@ -14,7 +14,7 @@ A warning counts only if it names the root, and the provider or unread module th
    provider's first pins passes with a warning.
    Except: only today's signatures are compared, so a registry that signs every release again goes unnoticed.
    A mirror alone shows no signer, so a warning is enough there.
-3. A ban holds. No change makes `init` install a denied release, or takes a root out of a rule's reach, without an
+3. A denial holds. No change makes `init` install a denied release, or takes a root out of a rule's reach, without an
    error or a warning. A root that the change touches locks no version that was already denied.
    Except: an edit to the rules says nothing about a directory that has neither a backend nor a lock file.
 4. There is a way out. An honest change passes after at most four hints, followed exactly as printed. No hint asks for

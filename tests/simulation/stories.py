@@ -77,7 +77,7 @@ _STORIES = (
             Step("bump by init -upgrade", is_merged=False),
         ],
     ),
-    # 3. A ban holds.
+    # 3. A denial holds.
     Story(
         "a ban repeats the one that a hint advised",
         promise=3,
