@@ -33,8 +33,8 @@ def _render_index() -> Iterator[str]:
     yield _HEAD
     for title, table in PROBLEM_CATEGORIES.items():
         yield f"## {title}\n"
-        yield from (f"- [`{code}`]({get_category_page(title)}#{code})" for code in sorted(table))
-        yield ""
+        links = (f"[`{code}`]({get_category_page(title)}#{code})" for code in sorted(table))
+        yield ",\n".join(links) + "\n"
 
 
 def _render_topic(title: str) -> Iterator[str]:
