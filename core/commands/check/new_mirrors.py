@@ -45,7 +45,7 @@ def _awaits_new_mirror(provider: ProviderReview, at_target: ReviewContext) -> bo
 
 
 def _fails(answer: SourceResult) -> bool:
-    return any(map(_is_missed, (answer, *answer.packages)))
+    return _is_missed(answer) or any(map(_is_missed, answer.packages))
 
 
 def _is_missed(part: SourceResult | PackageFacts) -> bool:
