@@ -85,6 +85,8 @@ class Cause(Struct, frozen=True, kw_only=True):
     """GitHub reports a rate limit with HTTP 403, which otherwise means that access is denied."""
     is_resolver_failure: bool = False
     """Whether a DNS lookup failed without saying that the name does not exist."""
+    redirected_from: str = ""
+    """For a release's checksums, the host that redirected the request to `host`."""
 
     @classmethod
     def from_error(cls, error: SourceError, *, source: str, subject: str, default_host: str = "") -> Self:
@@ -103,6 +105,7 @@ class Cause(Struct, frozen=True, kw_only=True):
             subject="" if host_wide else subject,
             is_rate_limit=error.is_rate_limit,
             is_resolver_failure=error.is_resolver_failure,
+            redirected_from=error.redirected_from,
         )
 
     @property

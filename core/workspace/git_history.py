@@ -249,6 +249,7 @@ class GitHistory(Struct, frozen=True, kw_only=True):
         with suppress(GitError, ToolError):
             baseline = self.find_baselines(path, self.choose_base(path))[-1]
             base_locks = load_base_locks(baseline, (commit.id for _, commit in baseline.sides), self.second_reader)
+            base_locks = replace(base_locks, search_history=partial(self.caches.histories.find_hashes, baseline))
         return replace(context, change=replace(context.change, base_locks=base_locks, is_for_write=True))
 
     def list_accepted_releases(

@@ -15,5 +15,5 @@ class LeftOutOrigin(LabelledEnum):
     NOT_MIRRORED = "not-mirrored", "the mirror does not serve a package that `init` needs"
     ADDED_PLATFORM = "added-platform", "the mirror serves a build for a platform that the publisher does not support"
     ZIPPED_AGAIN = "zipped-again", "the mirror serves the published files in another, unsigned zip"
-    ACCEPTED = "accepted", "the repository has these packages, and locks them already"
+    ACCEPTED = "accepted", "the base has already locked the repository's own packages"
     OWN_ARCHIVE = "own-archive", "the `zh` of an approved build is locked, and the publisher has not signed that hash"

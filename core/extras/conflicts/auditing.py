@@ -20,6 +20,7 @@ from lockwarden.core.review.repairs.repair_rules import find_h1_platforms
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform, ProviderAddress
+from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 
@@ -27,17 +28,27 @@ async def audit_sides(
     sides: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: EventCallback
 ) -> RunResult:
     """Audit each side's releases, and collect the evidence about the packages and signers that a resolution may add."""
+    finder = create_context_loader(options, runtime)
+    sides = [_prepare_mirror_rules(side, finder, options, runtime) for side in sides]
     run = await _audit_platforms(sides, options, runtime, report)
     by_path = defaultdict(list)
     for review in run.reviews:
         by_path[review.lock_file.path].append(review)
-    finder = create_context_loader(options, runtime)
     collector = EvidenceCollector(finder)
     reviews = await add_evidence(run.reviews, partial(_select_merged, by_path), collector, options, runtime, report)
     reviews = add_accepted_releases(reviews, finder)
     reviews = await audit_accepted_releases(reviews, options, runtime, report)
     files = (replace(file, review=review) for file, review in zip(run.files, reviews, strict=True))
     return replace(run, files=tuple(files))
+
+
+def _prepare_mirror_rules(
+    side: LoadedLockFile, finder: ContextFinder, options: AuditOptions, runtime: Runtime
+) -> LoadedLockFile:
+    """A resolution may add a mirror's package that no side locks, which a check then compares with the base."""
+    if side.lock_file is None or not runtime.select_client(side.lock_file.client).may_imply_origin(options):
+        return side
+    return replace(side, context=finder.history.prepare_write(side.lock_file, side.context))
 
 
 def _select_merged(

@@ -1,35 +1,35 @@
 """What the roots of a repository lock at the base. A change that only repeats it brings nothing new."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from msgspec import Struct
 
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.values import Hash, ProviderAddress, Version
 
 LockedReleases = Mapping[ProviderAddress, Mapping[Version, Mapping[frozenset[Hash], Sequence[str]]]]
 """The lock files of a commit, by the provider, the version and the hashes of their entry."""
+type FindHashes = Callable[[ProviderAddress, Version], frozenset[Hash]]
 
 
 class BaseLocks(Struct, frozen=True):
     commits: tuple[LockedReleases, ...] = ()
     """One item for each side, and one for the tip of the base."""
+    search_history: FindHashes | None = None
+    """Set for a write. The history is slow to read, and only the hashes of a team's own build need it."""
 
     @property
     def providers(self) -> frozenset[ProviderAddress]:
         return frozenset(address for releases in self.commits for address in releases)
 
-    def list_hashes(self) -> frozenset[tuple[ProviderAddress, Version, Hash]]:
-        releases = {
-            (address, version)
-            for commit in self.commits
-            for address, versions in commit.items()
-            for version in versions
-        }
-        return frozenset((*release, hash_) for release in releases for hash_ in self.find_hashes(*release))
-
     def find_hashes(self, address: ProviderAddress, version: Version) -> frozenset[Hash]:
-        """Return the hashes that any root locks for a release."""
-        return frozenset[Hash]().union(*self.list_hash_sets(address, version))
+        """Return the hashes that any root locks for a release, under the address of either public registry."""
+        addresses = address, *iter_equivalent_addresses(address)
+        return frozenset[Hash]().union(*(hashes for item in addresses for hashes in self.list_hash_sets(item, version)))
+
+    def find_earlier_hashes(self, address: ProviderAddress, version: Version) -> frozenset[Hash]:
+        """Return the release's hashes in the base's history. A check has those that it needs in its `Comparison`."""
+        return frozenset() if self.search_history is None else self.search_history(address, version)
 
     def list_hash_sets(self, address: ProviderAddress, version: Version) -> list[frozenset[Hash]]:
         """Return the hashes of each entry that locks a release."""

@@ -164,7 +164,7 @@ def _describe_skipped(providers: Sequence[ProviderReview], withheld: int) -> str
     if key_changes:
         parts.append(f"skipped {format_count(key_changes, 'provider')} whose signing key changed")
     if withheld:
-        parts.append(f"skipped {format_count(withheld, 'hash', 'hashes')} that may replace a locked package")
+        parts.append(f"skipped {format_count(withheld, 'hash', 'hashes')} that cannot be added without a review")
     if findings:
         parts.append(f"{format_count(findings, 'finding')} to review individually")
     if waiting:

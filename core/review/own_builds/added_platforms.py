@@ -26,7 +26,12 @@ def list_unaccepted_builds(entry: LockedProvider, audit: Audit, context: ReviewC
         return []
     accepted = context.change.find_accepted_hashes(entry)
     new = (build for build in builds if build.facts.hashes.isdisjoint(accepted))
-    return [build for build in new if find_package_approval(build, context.approvals, context.today) is None]
+    unapproved = [build for build in new if find_package_approval(build, context.approvals, context.today) is None]
+    if not unapproved or context.change.base_locks is None:
+        return unapproved
+    # A write may go back to an earlier build, which the check then finds in the history.
+    earlier = context.change.base_locks.find_earlier_hashes(entry.address, entry.version)
+    return [build for build in unapproved if build.facts.hashes.isdisjoint(earlier)]
 
 
 def _list_added_builds(audit: Audit) -> list[DownloadedPackage]:

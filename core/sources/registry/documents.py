@@ -8,6 +8,7 @@ import asyncio
 import hashlib
 from functools import partial
 from typing import Final
+from urllib.parse import urlsplit
 
 from lockwarden.core.authentication.evidence.observations import Document
 from lockwarden.core.authentication.keys.signing_keys import SignatureReport
@@ -95,6 +96,8 @@ class ChecksumsReader:
             try:
                 return await self._client.fetch_document(url, stage=stage, limit=limit, relist=relist)
             except SourceError as error:
+                if error.status is not None and (host := urlsplit(redact_url(url)).netloc) != error.host:
+                    error.redirected_from = host
                 return error
 
         return await self._bodies.get(url, fetch)

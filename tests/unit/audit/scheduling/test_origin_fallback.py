@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.scheduling.origin_fallback import find_busy_host, judge_packages
 from lockwarden.core.audit.scheduling.scheduler import AuditPlan, run_audit
+from lockwarden.core.authentication.evidence.busy_hosts import find_busy_cause
 from lockwarden.core.authentication.evidence.events import ProviderPartlyAudited
 from lockwarden.core.authentication.evidence.left_out_origin import LeftOutOrigin
 from lockwarden.core.authentication.evidence.observations import Document
@@ -83,6 +84,26 @@ def test_server_error_shows_a_busy_host_only_after_a_real_response(cause, locati
     found = find_busy_host(Audit(address=ADDRESS, version=VERSION, source_answers=(origin,)))
 
     assert found == (failure if is_busy else None)
+
+
+@table(
+    ("cause", "is_busy"),
+    [
+        ({"host": "files.test"}, True),
+        ({"host": "assets.test", "redirected_from": "files.test"}, True),
+        ({"host": "blocked.test"}, False),
+    ],
+)
+def test_real_response_may_be_for_another_release(cause, is_busy):
+    document = Document(name="SHA256SUMS", url="https://files.test/SHA256SUMS", sha256="0" * 64)
+    checksums = HashList(scheme="zh", documents=(document,), hashes=frozenset(), complete=True, authenticated=True)
+    origin = SourceResult(source=ORIGIN, outcome=Outcome.ANSWERED, lists=(checksums,))
+    other = Audit(address=ADDRESS, version=VERSION, source_answers=(origin,))
+    failure = Cause(code=ProblemCode.HTTP_STATUS, status=503, **cause)
+    audit = Audit(address=ADDRESS, version=VERSION, source_answers=(), checksums_error=failure)
+
+    assert find_busy_cause(audit, [audit]) is None
+    assert find_busy_cause(audit, [other]) == (failure if is_busy else None)
 
 
 class NeverOpens(ScriptedSource):
