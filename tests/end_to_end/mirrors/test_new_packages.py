@@ -208,6 +208,9 @@ class TestUnpublishedPlatform:
             await select(driver, KNOWN)
             await driver.press("C")
             await driver.settle()
+            if not is_locked:
+                await driver.press("enter")
+                await driver.settle()
             await give_reason(driver, "A")
             await driver.until_shown("Write")
             await driver.press("y")
