@@ -198,9 +198,12 @@ def run_git_step(directory: Path, step: Example) -> None:
     git(directory, "-c", "user.name=A", "-c", "user.email=a@example.test", *shlex.split(step.command))
 
 
-def commit_all(directory: Path) -> None:
-    """Commit all files and point `origin/main` at the commit."""
+def commit_all(directory: Path, *, topic_branch: str = "") -> None:
+    """Commit all files on a new topic branch, or else on `main` and `origin/main`."""
     git(directory, "init", "-q", "-b", "main", "--template=")
+    if topic_branch:
+        git(directory, "switch", "-q", "-c", topic_branch)
     git(directory, "add", ".")
     git(directory, "-c", "user.name=A", "-c", "user.email=a@example.test", "commit", "-q", "-m", "all")
-    git(directory, "update-ref", "refs/remotes/origin/main", "HEAD")
+    if not topic_branch:
+        git(directory, "update-ref", "refs/remotes/origin/main", "HEAD")

@@ -55,6 +55,11 @@ def _commit_upgrade(top: Path, widget: DemoScenario) -> None:
     commit_all(top)
 
 
+def _propose_upgrade(top: Path, widget: DemoScenario) -> None:
+    _upgrade(top, widget)
+    commit_all(top, topic_branch="upgrade")
+
+
 def _neglect_lock_files(top: Path, widget: DemoScenario) -> None:
     """One lock file is outdated, and the other was created on a Mac."""
     assert widget.previous is not None
@@ -103,7 +108,7 @@ def _add_relay_root(top: Path, relay: DemoScenario) -> None:
 WALKTHROUGHS: Final[Mapping[str, Callable[[Path, DemoScenario], None]]] = {
     "adopt.md": _neglect_lock_files,
     "air-gap.md": _commit_upgrade,
-    "ci.md": _upgrade,
+    "ci.md": _propose_upgrade,
     "fill-mirror.md": _commit_upgrade,
     "fix.md": _raise_constraints,
     "incidents.md": _allow_older_versions,
