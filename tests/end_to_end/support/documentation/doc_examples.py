@@ -28,6 +28,8 @@ WILDCARD: Final = "…"
 """Matches any text within a line, or any number of lines if it stands alone."""
 LOCKED: Final = ("acme/widget", "acme/gauge")
 """One healthy demo provider and one with planted hashes."""
+_MIRRORED: Final = (*LOCKED, "acme/ferry", "acme/kiln")
+"""The mirror also has a patched build and an archive that was zipped again."""
 _EDIT: Final = "# Add to "
 _BLOCK: Final = re.compile(r"^( *)```(?:console|sh|hcl)\n(?P<lines>.*?)^ *```", re.DOTALL | re.MULTILINE)
 _INVOCATION: Final = re.compile(r"(?:^|-m )lockwarden(?:\.cli)?\b(?P<rest>.*)")
@@ -139,7 +141,7 @@ def create_configured_home(directory: Path) -> Path:
 
 def _build_mirror(demo: DemoWorld) -> tuple[str, Site]:
     mirrored = [
-        scenario.mirrored for scenario in demo.scenarios if scenario.mirrored and scenario.address.endswith(LOCKED)
+        scenario.mirrored for scenario in demo.scenarios if scenario.mirrored and scenario.address.endswith(_MIRRORED)
     ]
     return build_mirror_site("https://mirror.example.com/providers/", mirrored)
 

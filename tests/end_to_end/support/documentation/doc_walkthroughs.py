@@ -10,44 +10,28 @@ from typing import Final
 
 from builders.document_signing import ed25519
 from end_to_end.support.documentation.doc_examples import commit_all
+from end_to_end.support.documentation.example_roots import find_scenario, write_constraint, write_lock_file
+from end_to_end.support.documentation.rule_walkthroughs import RULE_WALKTHROUGHS
 
 from lockwarden.demo.builder import DemoWorld
-from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
-from lockwarden.demo.releases import Release
-from lockwarden.demo.scenario import DemoScenario, get_h1_hashes, signed_hashes
+from lockwarden.demo.lockfile import NAME
+from lockwarden.demo.scenario import DemoScenario
 
 _ROOTS: Final = ("envs/dev", "envs/prod")
 _DOCUMENTED_FINGERPRINT: Final = "C3010297A52F3340212B303603A2F049C1D1F562"
 _DOCUMENTED_LEAKED_FINGERPRINT: Final = "7E1B5C40A9D3F2866B0E4D1795C8A3F0D24E6B71"
 _KEY_ID_DIGITS: Final = 16
-_CONFIGURATION: Final = """\
-terraform {{
-  required_providers {{
-    widget = {{ source = "acme/widget", version = "{version}" }}
-  }}
-}}
-"""
-
-
-def _write_constraint(root: Path, release: Release) -> None:
-    (root / "versions.tf").write_text(_CONFIGURATION.format(version=release.version), encoding="utf-8")
-
-
-def _write_lock_file(root: Path, release: Release, *platforms: str) -> None:
-    hashes = (*signed_hashes(release), *get_h1_hashes(release.packages, *(platforms or release.packages)))
-    entry = LockEntry(address=release.address, version=release.version, constraints=release.version, hashes=hashes)
-    (root / NAME).write_text(render_demo_lock_file([entry]), encoding="utf-8")
 
 
 def _raise_constraints(top: Path, widget: DemoScenario) -> None:
     for root in _ROOTS:
-        _write_constraint(top / root, widget.release)
+        write_constraint(top / root, widget.release)
 
 
 def _upgrade(top: Path, widget: DemoScenario) -> None:
     _raise_constraints(top, widget)
     for root in _ROOTS:
-        _write_lock_file(top / root, widget.release)
+        write_lock_file(top / root, widget.release)
 
 
 def _commit_upgrade(top: Path, widget: DemoScenario) -> None:
@@ -63,8 +47,8 @@ def _propose_upgrade(top: Path, widget: DemoScenario) -> None:
 def _neglect_lock_files(top: Path, widget: DemoScenario) -> None:
     """One lock file is outdated, and the other was created on a Mac."""
     assert widget.previous is not None
-    _write_constraint(top / "envs/dev", widget.release)
-    _write_lock_file(top / "envs/prod", widget.previous, "darwin_arm64")
+    write_constraint(top / "envs/dev", widget.release)
+    write_lock_file(top / "envs/prod", widget.previous, "darwin_arm64")
     commit_all(top)
 
 
@@ -80,13 +64,13 @@ def _use_terraform(top: Path, widget: DemoScenario) -> None:
 def _allow_older_versions(top: Path, widget: DemoScenario) -> None:
     _upgrade(top, widget)
     for root in _ROOTS:
-        (top / root / "versions.tf").write_text(_CONFIGURATION.format(version="~> 3.2"), encoding="utf-8")
+        write_constraint(top / root, widget.release, "~> 3.2")
     commit_all(top)
 
 
 def _open_one_root(top: Path, widget: DemoScenario) -> None:
     """The other root keeps its exact pin."""
-    (top / "envs/dev/versions.tf").write_text(_CONFIGURATION.format(version="~> 3.2"), encoding="utf-8")
+    write_constraint(top / "envs/dev", widget.release, "~> 3.2")
 
 
 def _call_remote_module(top: Path, widget: DemoScenario) -> None:
@@ -99,13 +83,11 @@ def _add_relay_root(top: Path, relay: DemoScenario) -> None:
     """Add a root that locks acme/relay 1.7.2. The next version is signed with another key."""
     assert relay.previous is not None
     root = top / "network"
-    root.mkdir()
-    configuration = _CONFIGURATION.format(version=">= 1.6.0").replace("widget", "relay")
-    (root / "versions.tf").write_text(configuration, encoding="utf-8")
-    _write_lock_file(root, relay.previous)
+    write_constraint(root, relay.previous, ">= 1.6.0")
+    write_lock_file(root, relay.previous)
 
 
-WALKTHROUGHS: Final[Mapping[str, Callable[[Path, DemoScenario], None]]] = {
+_TASK_PAGES: Final[Mapping[str, Callable[[Path, DemoScenario], None]]] = {
     "adopt.md": _neglect_lock_files,
     "air-gap.md": _commit_upgrade,
     "ci.md": _propose_upgrade,
@@ -121,25 +103,24 @@ WALKTHROUGHS: Final[Mapping[str, Callable[[Path, DemoScenario], None]]] = {
     "review.md": _upgrade,
     "upgrade.md": _open_one_root,
 }
-"""The pages whose commands run in order, each with what the reader has done before the first command."""
-
-
-def _find_scenario(demo: DemoWorld, provider: str) -> DemoScenario:
-    (scenario,) = (scenario for scenario in demo.scenarios if scenario.address.endswith(f"/{provider}"))
-    return scenario
+"""The task pages, each with what the reader has done before the first command."""
+WALKTHROUGHS: Final = (*_TASK_PAGES, *RULE_WALKTHROUGHS)
+"""The pages whose commands run in order."""
 
 
 def create_walkthrough_repository(top: Path, demo: DemoWorld, page: str) -> Path:
-    widget = _find_scenario(demo, "acme/widget")
+    if page in RULE_WALKTHROUGHS:
+        RULE_WALKTHROUGHS[page](top, demo)
+        return top
+    widget = find_scenario(demo, "acme/widget")
     assert widget.previous is not None
     for root in _ROOTS:
-        (top / root).mkdir(parents=True)
-        _write_constraint(top / root, widget.previous)
-        _write_lock_file(top / root, widget.previous)
+        write_constraint(top / root, widget.previous)
+        write_lock_file(top / root, widget.previous)
     if page == "incidents.md":
-        _add_relay_root(top, _find_scenario(demo, "acme/relay"))
+        _add_relay_root(top, find_scenario(demo, "acme/relay"))
     commit_all(top)
-    WALKTHROUGHS[page](top, widget)
+    _TASK_PAGES[page](top, widget)
     return top
 
 
@@ -169,8 +150,8 @@ def substitute_actual_keys(text: str, demo: DemoWorld) -> str:
 
 
 def _pair_keys(demo: DemoWorld) -> Iterator[tuple[str, str]]:
-    (current,) = _find_scenario(demo, "acme/widget").release.offered
-    (retired,) = _find_scenario(demo, "acme/relay").previous.offered
+    (current,) = find_scenario(demo, "acme/widget").release.offered
+    (retired,) = find_scenario(demo, "acme/relay").previous.offered
     yield from zip(_spell(current.fingerprint), _spell(_DOCUMENTED_FINGERPRINT), strict=True)
     yield from zip(_spell(retired.fingerprint), _spell(_DOCUMENTED_LEAKED_FINGERPRINT), strict=True)
 
