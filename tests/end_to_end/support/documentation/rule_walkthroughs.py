@@ -43,17 +43,29 @@ def _commit(top: Path, subject: str) -> None:
 
 
 def _prepare_changes(top: Path, demo: DemoWorld) -> None:
-    """`dev` has an old error, and the working tree upgrades `prod`. Two branches lock a release with a new key."""
+    """`dev` has an old error, and the checked-out branch upgrades `prod`. Each further example has a branch."""
     old_widget, widget = _find_releases(demo, "acme/widget")
     old_relay, relay = _find_releases(demo, "acme/relay")
     _add_demo_root(top / "dev", demo, "acme/gauge")
     _add_root(top / "network", old_relay)
     _pin_keys(top, old_relay)
-    for root in ("prod", "stage"):
-        _add_root(top / root, old_widget)
+    _add_root(top / "prod", old_widget)
+    _add_root(top / "stage", widget)
     commit_all(top)
 
-    git(top, "switch", "-c", "renovate/relay")
+    git(top, "switch", "-c", "downgrade", "main")
+    _add_root(top / "stage", old_widget)
+    _commit(top, "Downgrade widget")
+
+    git(top, "switch", "-c", "delete-lock-file", "main")
+    git(top, "rm", f"stage/{NAME}")
+    _commit(top, "Delete a lock file")
+
+    git(top, "switch", "-c", "rename-stage", "main")
+    git(top, "mv", "stage", "staging")
+    _commit(top, "Rename a root")
+
+    git(top, "switch", "-c", "renovate/relay", "main")
     _add_root(top / "network", relay)
     _commit(top, "Upgrade relay")
 
@@ -63,6 +75,7 @@ def _prepare_changes(top: Path, demo: DemoWorld) -> None:
 
     git(top, "switch", "-c", "work", "main")
     _add_root(top / "prod", widget)
+    _commit(top, "Upgrade widget")
 
 
 def _prepare_mirrors(top: Path, demo: DemoWorld) -> None:
