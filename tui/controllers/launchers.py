@@ -48,6 +48,7 @@ class Launcher:
         # A root without a lock file is opened at its configuration.
         unlocked_root = self._app.files.sessions[path].unlocked_root
         file = path if unlocked_root is None else Path(unlocked_root.path)
+        content = self._get_content(path)
         try:
             command = await asyncio.to_thread(programs.build_editor_command, file, line)
             last_seen = self._host.screen
@@ -64,10 +65,14 @@ class Launcher:
             return
         if code:
             self._app.show_message(f"the editor exited with status {code}")
-        sessions = self._app.files.sessions
         await self._app.loader.reload_now()
-        if self._app.files.sessions is sessions and not code:
+        # Results can arrive during the reload, so only the file's own content tells whether it was edited.
+        if content is not None and self._get_content(path) == content and not code:
             self._app.show_message("the file was not changed")
+
+    def _get_content(self, path: Path) -> bytes | None:
+        session = self._app.files.sessions.get(path)
+        return None if session is None or session.review is None else session.review.lock_file.data
 
     @contextmanager
     def _suspend(self) -> Iterator[None]:
