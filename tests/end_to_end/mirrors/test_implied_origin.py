@@ -602,10 +602,11 @@ class TestPatches:
         with pytest.raises(subprocess.CalledProcessError):
             git(directory, *{"merge": ("merge", "patch"), "rebase": ("rebase", "bump", "patch")}[operation])
 
-        keep, _ = list_commands(office.run("resolve", "--write", expected=1).out, "resolve")
-        assert keep[-1].endswith(f"={OLD}")
+        commands = list_commands(office.run("resolve", "--write", expected=1).out, "resolve")
+        keep = "resolve", "--write", "--take", f"{office.address}={OLD}"
         # In a rebase, the approval belongs to the change, so it applies only after it is merged.
         is_refused = operation == "rebase"
+        assert (keep in map(tuple, commands)) is not is_refused
         office.run(*keep, expected=1 if is_refused else 0)
         assert ("<<<<<<<" in office.project.lock_file.read_text()) is is_refused
         assert patch.h1 in office.list_locked("h1")

@@ -196,6 +196,12 @@ class TestUnpublishedPlatform:
         git(office.project.directory, "checkout", "--", LOCK_FILE)
         assert "press `C`" in assert_not_written(office, command, f"--platform={ADDED}", expected=1)
 
+    def test_check_does_not_suggest_locking_it(self, office):
+        office.project.commit()
+        office.build(ADDED)
+        git(office.project.directory, "checkout", "--", LOCK_FILE)
+        assert "To add" not in office.run("check", f"--platform={ADDED}", expected=None).out
+
     @pytest.mark.parametrize("is_locked", [False, True])
     def test_mirror_review_approves_it(self, office, is_locked):
         office.project.commit()
