@@ -140,6 +140,8 @@ def _list_notes(plan: CommitPlan) -> Iterator[str]:
         yield "CI uses the target's rules, so 1 must merge first. It runs no commit hook."
     elif len(plan.commits) > 1:
         yield "The rules are committed first, as the hook applies those of HEAD."
+    for move in () if plan.rules_branch is None else plan.rules_branch.moves:
+        yield f"Your new rules move up in {move.name}, so that Git can merge the branches."
     if plan.left_out:
         yield f"Not committed: {summarize_names(plan.left_out, _MAX_NAMES)}"
 

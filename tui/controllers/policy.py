@@ -46,7 +46,7 @@ from lockwarden.tui.render.prose import format_sentence, render_message, wrap_ha
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.styles import TONES
 from lockwarden.tui.render.text import render_plain
-from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen, render_hashes
+from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.file_edits import (
@@ -60,6 +60,7 @@ from lockwarden.tui.screens.file_edits import (
     name_approval,
     name_edits,
 )
+from lockwarden.tui.screens.hash_approval import HashApprovalScreen
 from lockwarden.tui.screens.patterns import PatternsScreen
 from lockwarden.tui.screens.pin import PinScreen
 from lockwarden.tui.screens.pin_fields import PinForm
@@ -395,12 +396,8 @@ class PolicyController:
                 self.preview("the approval", lambda: Proposal(build_edits(draft), notes), follow_up)
 
         get_identity = partial(self._store.get_identity, review.lock_file)
-        self._host.push_screen(
-            ApprovalScreen(
-                partial(render_hashes, provider, rows), today=review.context.today, get_identity=get_identity
-            ),
-            on_dismiss,
-        )
+        dialog = HashApprovalScreen(provider, rows, today=review.context.today, get_identity=get_identity)
+        self._host.push_screen(dialog, on_dismiss)
 
     def _require_unchanged(self, displayed: Review, keys: tuple[HashKey, ...]) -> None:
         """Raise LockwardenError if the results for these hashes have changed since they were displayed."""

@@ -52,6 +52,18 @@ class ListedKey(Struct, frozen=True, kw_only=True):
         return kinds <= {KeyKind.PINNED, KeyKind.PROPOSED}
 
     @property
+    def branch_to_update_from(self) -> str:
+        """The branch that already has every pin that the key lacks here, if there is one."""
+        branches = {
+            scope.name_branch_with_pin(signing.address)
+            for scope in self.scopes
+            for signing in scope.use.signings
+            if get_key_standing(scope.policy, signing.address, self.use.key.fingerprint, scope.proposed).kind
+            not in {KeyKind.PINNED, KeyKind.PROPOSED}
+        }
+        return min(branches, default="")  # This is empty if any pin is on no branch.
+
+    @property
     def is_distrusted(self) -> bool:
         return any(scope.has_denial or is_distrusted(scope.policy, scope.use) for scope in self.scopes)
 

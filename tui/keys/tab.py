@@ -257,7 +257,9 @@ class KeyTab(Vertical):
         item = self._listing.find(self._list.cursor)
         if isinstance(item, UnknownIssuer):
             return not item.offered
-        return isinstance(item, ListedKey) and not item.is_pinned and not item.is_denied and not self._is_early_key
+        if not isinstance(item, ListedKey) or self._is_early_key:
+            return False
+        return not (item.is_pinned or item.is_denied or item.branch_to_update_from)
 
     def _require_key(self) -> KeyUse | None:
         """Return the key at the cursor, or tell the user that there is none."""

@@ -13,7 +13,7 @@ from lockwarden.tui.mirrors.render import format_release
 from lockwarden.tui.render.prose import wrap_hanging
 from lockwarden.tui.render.text import render_plain
 
-_MARKS: Final = {
+MARKS: Final = {
     BuildMatch.DIFFERENT: ("✗", "different from your build", "$text-error"),
     BuildMatch.NOT_COMPARED: ("?", "not compared", "$text-warning"),
     BuildMatch.SAME: ("✓", "same as your build", "$text-success"),
@@ -25,7 +25,7 @@ def render_own_builds(
 ) -> Iterator[Content]:
     """Name every package under its mark. Those that will be left out come first."""
     for is_kept in (False, True):
-        for match, (glyph, label, style) in _MARKS.items():
+        for match, (glyph, label, style) in MARKS.items():
             marked = [
                 package
                 for package in packages

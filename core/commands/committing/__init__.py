@@ -5,5 +5,6 @@
 2. `running.py` runs the user's own Git, and compares each commit with the plan.
 
 Rules that must merge first get a branch of their own. Only `rules_branch.py` builds it.
+`placement.py` offers other places for new blocks that Git could not merge.
 `target_pins.py` plans such a branch for a pin in a branch's review.
 """

@@ -45,7 +45,9 @@ def write_message(
 ) -> Message:
     """`names` are all the files of the commit. They describe it if it changes no provider and no rule."""
     moves, subject = _describe_lock_files(lock_files, second_reader)
-    new_rules = [item for edit in rules for item in _describe_rules(edit)]
+    # An approval is what a reviewer must look at, and its policy edit often only saves the mirror.
+    approvals_first = sorted(rules, key=lambda edit: edit.name != APPROVALS_FILE)
+    new_rules = [item for edit in approvals_first for item in _describe_rules(edit)]
     items = [*moves, *new_rules]
     if not items:
         return _build_message(f"Update {summarize_names(names, 1)}", ())

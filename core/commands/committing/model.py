@@ -93,6 +93,8 @@ class RulesBranch(Struct, frozen=True, kw_only=True):
     edits: tuple[FileEdit, ...]
     exists: bool = False
     """Whether an earlier attempt has made exactly this commit."""
+    moves: tuple[FileEdit, ...] = ()
+    """The edits to the working tree that put the user's new blocks where this branch has them."""
 
 
 class Remote(NamedTuple):

@@ -5,6 +5,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.commands.commit_preview.commit_steps import select_unstaged_files
 from lockwarden.core.commands.committing import branches
 from lockwarden.core.commands.committing.foreign_hooks import is_input_name, list_unread_files
@@ -20,7 +22,12 @@ from lockwarden.core.commands.committing.model import (
     Staging,
     Status,
 )
-from lockwarden.core.commands.committing.rules_branch import RulesBranchError, apply_to_target, plan_rules_branch
+from lockwarden.core.commands.committing.rules_branch import (
+    RulesBranchError,
+    apply_to_target,
+    find_mergeable_place,
+    plan_rules_branch,
+)
 from lockwarden.core.commands.committing.snapshots import identify_on_disk, list_staged_changes, read_head
 from lockwarden.core.terraform.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.terraform.lockfile.second_reader import SecondReader
@@ -63,6 +70,7 @@ class _Planner:
         self._staged = list_staged_changes(self._git)
         self._indexed = os.fsdecode(self._git.check_output("ls-files", "-z", operation=_OPERATION)).split("\0")[:-1]
         self._rules = frozenset(map(self._to_name, request.work.mergeable_rules))
+        self._unread_files = list_unread_files(repository, request.named_base) if request.named_base else ()
 
     def plan(self) -> CommitPlan:
         request, head = self._request, self._head
@@ -96,7 +104,7 @@ class _Planner:
             commits=tuple(commits),
             rules_branch=rules_branch,
             left_out=tuple(name for name in map(self._to_name, left_out) if name not in self._staged),
-            unread_files=list_unread_files(self._repository, request.named_base) if request.named_base else (),
+            unread_files=self._unread_files,
             remote=branches.find_remote(self._git, head.branch),
             taken_names=taken,
         )
@@ -191,8 +199,15 @@ class _Planner:
         if target is None:
             return None
         own = [self._read_edit(file) for file in first.files if file.name in self._rules]
-        edits = apply_to_target(self._git, own, target)
-        return plan_rules_branch(self._git, edits, target, first.message, taken) if edits else None
+        placed = [find_mergeable_place(self._git, edit, target) if self._may_rewrite(edit) else edit for edit in own]
+        if not (edits := apply_to_target(self._git, placed, target)):
+            return None
+        moves = (new._replace(before=old.after) for old, new in zip(own, placed, strict=True) if old != new)
+        return replace(plan_rules_branch(self._git, edits, target, first.message, taken), moves=tuple(moves))
+
+    def _may_rewrite(self, edit: FileEdit) -> bool:
+        """Only a file that we commit ourselves, exactly as it is on disk, can lose no other edit."""
+        return not self._unread_files and read_from_disk(self._repository.root / edit.name) == edit.after
 
 
 def _get_status(*, is_new: bool, exists: bool) -> Status:

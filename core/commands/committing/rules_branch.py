@@ -7,6 +7,7 @@ current branch has added to it, under the name of the user who reviews that bran
 import os
 import tempfile
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -14,9 +15,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.commands.committing.branches import HEADS, suggest_name
 from lockwarden.core.commands.committing.model import FileEdit, Message, RulesBranch, Target
+from lockwarden.core.commands.committing.placement import iter_placements
 from lockwarden.core.system.processes import get_temp_dir
 from lockwarden.core.trust.approvals.model import APPROVALS_FILE, SIGNATURE_FILES
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.workspace.files.policy_files import skim_policy_text
 from lockwarden.core.workspace.git.executable import Git
 from lockwarden.core.workspace.git.topic_branches import list_branch_tips
 from lockwarden.core.workspace.git.trees import read_regular_file
@@ -43,6 +46,22 @@ def apply_to_target(git: Git, edits: Sequence[FileEdit], target: Target) -> tupl
         if is_signed and own.name == APPROVALS_FILE and own.after != result.after:
             raise _build_conflict_error(own.name, target)
     return tuple(edit for edit in applied if edit.before != edit.after)
+
+
+def find_mergeable_place(git: Git, edit: FileEdit, target: Target) -> FileEdit:
+    """Return the edit, with its new blocks further up if it applies only there. Blocks, and raises InputError."""
+    current = read_regular_file(git, target.commit, os.fsencode(edit.name))
+    with suppress(RulesBranchError):
+        _apply(git, edit, current, target)
+        return edit
+    for data in iter_placements(edit, current or b""):
+        with suppress(RulesBranchError):
+            moved = edit._replace(after=data)
+            merged = _apply(git, moved, current, target) or b""
+            # The target may have the same rule by now, and a duplicate would make its policy invalid.
+            if not skim_policy_text(merged, edit.name, Path()).unread_files:
+                return moved
+    return edit
 
 
 def _apply(git: Git, edit: FileEdit, current: bytes | None, target: Target) -> bytes | None:

@@ -7,7 +7,9 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Final
 
-from lockwarden.core.commands.committing.model import CommitPlan, PlannedCommit, Progress, Staging
+from msgspec.structs import replace
+
+from lockwarden.core.commands.committing.model import CommitPlan, FileEdit, PlannedCommit, Progress, Staging
 from lockwarden.core.commands.committing.rules_branch import create_rules_branch
 from lockwarden.core.commands.committing.snapshots import (
     Head,
@@ -17,6 +19,7 @@ from lockwarden.core.commands.committing.snapshots import (
     read_head,
     read_parents_and_message,
 )
+from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.text.amounts import summarize_names
 from lockwarden.core.workspace.git.executable import Git
@@ -47,12 +50,16 @@ class _Run:
         self._reader = Git.create(plan.top, git.environ)
         self._head = Head(plan.head, plan.branch)
         """Where the steps so far should have left HEAD."""
+        self._rewritten: dict[str, str] = {}
+        """The version on disk of each file that a step has written."""
 
     def iter_steps(self) -> Iterator[tuple[str, Callable[[], None]]]:
         plan = self._plan
         # This comes first. Once the rules are committed here, there is no uncommitted edit to build it from.
         if (rules := plan.rules_branch) is not None:
             yield f"Branch {rules.name} from {rules.target.name}: {rules.message.subject}", self._create_rules_branch
+            for move in rules.moves:
+                yield f"Move your new rules up in {move.name}", partial(self._move_rules, move)
         if plan.commits and plan.new_branch:
             yield f"Switch to the new branch {plan.new_branch}", self._switch
         for commit in plan.commits:
@@ -67,6 +74,12 @@ class _Run:
             create_rules_branch(self._git, rules)
         self._mark_done()
 
+    def _move_rules(self, move: FileEdit) -> None:
+        path = self._plan.top / move.name
+        save_project_file(path, move.after or b"", expected=move.before)
+        self._rewritten[move.name] = identify_on_disk(path)
+        self._mark_done()
+
     def _switch(self) -> None:
         self._head = self._head._replace(branch=self._plan.new_branch)
         try:
@@ -77,7 +90,13 @@ class _Run:
                 self._mark_done()
 
     def _commit(self, commit: PlannedCommit) -> None:
-        expected = self._stage(commit)
+        files = (
+            replace(file, staging=Staging.TRACKED, version=version)
+            if (version := self._rewritten.get(file.name))
+            else file
+            for file in commit.files
+        )
+        expected = self._stage(replace(commit, files=tuple(files)))
         # Naming the files keeps the staged lock files out of this commit.
         has_other_staged = commit.has_only_rules and list_staged_changes(self._reader).keys() != expected.keys()
         paths = ("--", *map(as_literal_path, expected)) if has_other_staged else ()

@@ -47,7 +47,10 @@ def _identify(files: Iterable[Path], wanted: Collection[BuildName]) -> dict[Buil
     for path in files:
         for address in addresses:
             version, platform = parse_archive_name(path.name, address)
-            if version is None or platform is None or (name := BuildName(address, version, platform)) not in wanted:
+            if version is None or platform is None:
+                continue
+            name = BuildName(address, version, platform)
+            if name not in wanted and name._replace(platform=None) not in wanted:
                 continue
             if not (other := found.setdefault(name, path)).samefile(path):
                 raise InputError(
@@ -55,7 +58,7 @@ def _identify(files: Iterable[Path], wanted: Collection[BuildName]) -> dict[Buil
                 )
     if not found:
         address, version, platform = next(iter(wanted))
-        example = f"terraform-provider-{address.type}_{version}_{platform}.zip"
+        example = f"terraform-provider-{address.type}_{version}_{platform or 'OS_ARCH'}.zip"
         raise InputError(f"no file is named like a selected package, such as {example}", hint=_PASS_ARCHIVES)
     return found
 

@@ -18,13 +18,14 @@ from lockwarden.core.commands.committing.model import (
     RulesBranch,
     Target,
 )
-from lockwarden.core.commands.committing.rules_branch import RulesBranchError, apply_to_target
+from lockwarden.core.commands.committing.rules_branch import RulesBranchError, apply_to_target, find_mergeable_place
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.git.executable import Git
 from lockwarden.core.workspace.user_git import GitCommandError
 
 ROTATED = "new, other key"
 TRUST = 'mirror "https://evil.example.test/" {\n  providers = ["acme/*"]\n  trusted = true\n}\n'
+DENIAL = 'deny {\n  providers = ["acme/gauge"]\n  reason = "Abandoned"\n}\n'
 
 
 @pytest.fixture(autouse=True)
@@ -149,9 +150,51 @@ def test_existing_branch_is_never_moved(team):
     assert plan(team).rules_branch.name == f"{planned.rules_branch.name}-2"
 
 
+def append_on_main(team, block):
+    team.git("switch", "main")
+    team.merge({POLICY: read_policy(team) + block})
+    team.git("switch", "bot")
+
+
+@pytest.mark.parametrize(
+    ("by_target", "by_author", "is_staged"), [(DENIAL, "", False), ("", TRUST, True)], ids=["target", "author"]
+)
+def test_pin_moves_up_if_another_block_was_appended(team, by_target, by_author, is_staged):
+    on_main, block = read_policy(team), team.render_pins(ROTATED)
+    start_bot_branch(team, on_main + by_author)
+    if by_target:
+        append_on_main(team, by_target)
+    pin(team)
+    if is_staged:
+        team.git("add", POLICY)
+    planned = plan(team)
+    assert read_policy(team).endswith(block)
+    run(team, planned)
+
+    name, moved = planned.rules_branch.name, f"{block.strip()}\n\n"
+    assert team.git("show", f"{name}:{POLICY}").replace(moved, "") == on_main + by_target
+    assert not team.git("status", "--short")
+    team.git("merge", "--no-edit", name)
+    assert read_policy(team).count(moved) == 1
+    assert read_policy(team).replace(moved, "") == on_main + by_target + by_author
+
+
+def test_pin_that_the_target_has_by_now_is_refused(team):
+    start_bot_branch(team)
+    append_on_main(team, f"# Another reason\n{team.render_pins(ROTATED)}")
+    git = Git.create(team.project.directory, team.project.lockwarden.environment)
+    before = read_policy(team).encode()
+    edit = FileEdit(POLICY, before, before + team.render_pins(ROTATED).encode())
+    target = Target("main", team.git("rev-parse", "main").strip())
+    with pytest.raises(RulesBranchError):
+        apply_to_target(git, [find_mergeable_place(git, edit, target)], target)
+
+
 def test_edit_that_does_not_apply_is_refused(team):
+    """The first block for a mirror wins, so the user's cannot move above the author's."""
     start_bot_branch(team, read_policy(team) + TRUST)
     pin(team)
+    team.project.write({POLICY: read_policy(team) + TRUST.replace("evil", "other")})
     with pytest.raises(RulesBranchError, match="does not apply"):
         plan(team)
 

@@ -1,13 +1,12 @@
 """The steps in mirrors.md lead from a mirror's own build to a passing default branch, without any override."""
 
-import re
-import shlex
 from contextlib import chdir
 
 import pytest
 from builders.versioned_releases import LINUX
 from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, render_rule
-from end_to_end.support.repositories.rule_changes import MAIN, POLICY, ROOT, Team
+from end_to_end.support.repositories.rule_changes import MAIN, POLICY, Team
+from end_to_end.support.tui.committing import plan, run
 from fakes.driver import Driver, drive
 
 from lockwarden.tui.app import LockwardenApp
@@ -29,15 +28,12 @@ async def approve(driver: Driver) -> None:
     await driver.settle()
 
 
-def merge_staged(team: Team) -> str:
-    """Commit the staged files through the hook, pass the pull request's check and merge it. Return its report."""
-    unstaged = {name: (team.project.directory / name).read_text() for name in team.git("diff", "--name-only").split()}
-    team.git("checkout", "--", ".")  # Neither pre-commit nor CI sees the unstaged edits.
-    team.run_hook()
-    team.git("commit", "-m", "Change")
+def merge(team: Team, branch: str) -> str:
+    """Update the branch, pass its pull request's check and merge it. Return the report."""
+    team.git("switch", branch)
+    team.git("merge", "--no-edit", MAIN)
     output = team.review().out
     team.git("update-ref", MAIN, "HEAD")
-    team.project.write(unstaged)
     return output
 
 
@@ -58,16 +54,15 @@ def test_own_build_reaches_the_default_branch(project: Project, *, is_saved: boo
         drive(LockwardenApp(setup), approve, size=(100, 30))
     team.review(expected=1)  # One pull request for everything would approve its own hash.
 
-    # Step 1 of "Commit the approval".
-    command = re.search(r"^1\. .*`git (add [^`]*)`", (ROOT / "docs/mirrors.md").read_text(), re.MULTILINE)
-    team.git(*shlex.split(command[1]))
-    output = merge_staged(team)
+    # Step 1 of "Commit the approval": `S`, and the pull request with only the rules.
+    planned = plan(team)
+    run(team, planned)
+    output = merge(team, planned.rules_branch.name)
     assert own_build in output
     assert "roots-will-fail" not in list_codes(output)
 
     # Step 2.
-    team.git("add", "--all")
-    merge_staged(team)
+    merge(team, planned.commit_branch)
     assert not team.git("status", "--porcelain")
     assert all(own_build in project.read_lock(root) for root in ("prod", "staging"))
     assert "approved hash" in team.run("check", "--recursive").out

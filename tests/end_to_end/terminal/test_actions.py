@@ -122,6 +122,7 @@ def test_key_tab_names_the_branch_that_has_the_pin(repository: LiveRepository) -
         await d.press("3")
         await d.until_shown("which main already pins", "pinned on main", "main already pins this key")
         assert "different key" not in d.prose
+        assert "t Pin key" not in d.prose
         assert "key-changed" in d.codes
 
     repository.open(scenario, base="main", size=(140, 50))

@@ -170,3 +170,32 @@ def test_approving_hash_does_not_approve_changed_key() -> None:
         assert b"signed_by" not in store.approvals, "no signature counted"
 
     drive(change_app(store), scenario, size=(100, 40))
+
+
+def test_hash_is_approved_only_if_it_is_the_named_build(tmp_path) -> None:
+    for name in ("other", "same"):
+        (tmp_path / name).mkdir()
+
+    async def scenario(d: Driver) -> None:
+        await d.select_hash(ANVIL.address)
+        archive = f"terraform-provider-{ANVIL.address.type}_{d.provider.entry.version}_plan9_arm.zip"
+        for name in ("other", "same"):
+            (tmp_path / name / archive).touch()
+        await d.press("R")
+        await d.fill("built by us")
+        await d.press("tab", "tab")
+        await d.fill(str(tmp_path / "other"))
+        await d.settle()
+        await d.press("enter")
+        await d.until_shown("approve only hashes of your build")
+        await d.fill(str(tmp_path / "same"))
+        await d.settle()
+        await d.until_shown("same as your build")
+        await d.press("enter")
+        await d.reach(FileDiffScreen)
+
+    def hash_archive(path, _):
+        return MADE_UP if path.parent.name == "same" else UNPUBLISHED_H1
+
+    with patch("lockwarden.core.commands.mirrors.own_archives._hash", hash_archive):
+        drive(change_app(build_change_store()), scenario)

@@ -54,6 +54,15 @@ def test_only_a_new_rule_gives_its_reason_which_stays_on_one_line():
     assert len(mixed.body.splitlines()) == 2
 
 
+def test_approval_is_the_subject_of_its_commit():
+    approval = (
+        f'approval "registry.terraform.io/acme/widget" {{\n  version = "1.0.0"\n  hashes = ["zh:{"0" * 64}"]\n'
+        '  verdict = "different"\n  by = "Me"\n  at = "2027-01-01T00:00:00Z"\n  reason = "Patched"\n}\n'
+    )
+    rules = [FileEdit(".lockwarden.hcl", None, b""), FileEdit(".lockwarden/approvals.hcl", None, approval.encode())]
+    assert describe(rules=rules).subject.startswith("Approve 1 hash of acme/widget 1.0.0")
+
+
 def test_suggested_name_is_free():
     subject = "Upgrade acme/widget from 3.2.0 to 3.2.1 in 4 roots"
     assert suggest_name(subject, {"upgrade-acme-widget-3.2.1"}) == "upgrade-acme-widget-3.2.1-2"

@@ -11,7 +11,13 @@ from msgspec.structs import replace
 from lockwarden.core.commands.mirrors.own_archives import hash_own_archives
 from lockwarden.core.review.contents.package_diff import PackageTree, diff_packages
 from lockwarden.core.review.mirrors.comparison import MirrorStatus, compare_mirror
-from lockwarden.core.review.mirrors.own_archives import BuildMatch, compare_build, name_build, stays_selected
+from lockwarden.core.review.mirrors.own_archives import (
+    BuildMatch,
+    compare_build,
+    compare_hash,
+    name_build,
+    stays_selected,
+)
 from lockwarden.core.system.typed_paths import split_typed_paths
 from lockwarden.core.values import Hash, Platform, Version
 from lockwarden.core.values.errors import InputError, LockwardenError
@@ -55,6 +61,13 @@ def test_another_executable_must_be_the_same(match, changes, diff, has_publisher
     diffs = {} if diff is None else {package.identity: diff}
     assert compare_build(package, BUILDS[match]) is match
     assert stays_selected(package, BUILDS[match], diffs) is (has_publishers_executable or match is BuildMatch.SAME)
+
+
+@pytest.mark.parametrize("match", [BuildMatch.SAME, BuildMatch.DIFFERENT, BuildMatch.NOT_COMPARED])
+def test_both_hashes_of_a_package_compare_like_the_package(match):
+    provider, hashes = PACKAGE.provider, {H1, PACKAGE.on_mirror.zh}
+    builds = {name: h1 for name, h1 in BUILDS[match].items() if name.version == NAME.version}
+    assert [compare_hash(provider, row, builds) for row in provider.rows if row.hash in hashes] == [match] * 2
 
 
 def write_archive(directory, name=ARCHIVE):
