@@ -2,12 +2,13 @@
 
 from pathlib import Path
 
+from lockwarden.core.authentication.evidence.open_requests import find_signature_failure
 from lockwarden.core.authentication.evidence.source_answers import Audit
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.trust.policy.model import NO_POLICY
 from lockwarden.core.trust.policy.policy_signatures import verify_with_policy_keys, with_trial_key
-from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.errors import InputError, ToolError
 from lockwarden.tui.screens.pin_fields import SuppliedKey
 from lockwarden.tui.state.ports import ContextStore
 
@@ -21,7 +22,10 @@ def load_signing_key(store: ContextStore, review: Review, audit: Audit, path: Pa
         export = store.prepare_key_export(review.lock_file, keys, fingerprint, policy=policy)
         trial = with_trial_key(trial, audit.address, fingerprint, export.key_file)
 
-    uses = collect_key_uses([verify_with_policy_keys(trial, audit)])
+    verified = verify_with_policy_keys(trial, audit)
+    if failure := find_signature_failure(verified):
+        raise ToolError(failure.text, hint=failure.hint)
+    uses = collect_key_uses([verified])
     if not uses:
         raise InputError("no key in this file signed the release")
     use = next((use for use in uses if use.signed_hashes), None)

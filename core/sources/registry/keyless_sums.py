@@ -1,6 +1,7 @@
 """The checksums of a release whose registry serves no key. A policy may still have the key that signed them."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Hashable, Iterator, Sequence
+from functools import cached_property
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -17,10 +18,11 @@ from lockwarden.core.sources.registry.sums_observations import (
     iter_sums_observations,
 )
 from lockwarden.core.sources.registry.sums_problems import find_unsigned_sums_problems
+from lockwarden.core.values.errors import ToolError
 from lockwarden.core.values.problem import Problem
 
 
-class KeylessSums(Struct, frozen=True):
+class KeylessSums(Struct, frozen=True, dict=True):
     """Implements `KeylessRelease` with the rules for a registry's own keys. It does no I/O."""
 
     documents: tuple[SignedSums, ...]
@@ -28,6 +30,10 @@ class KeylessSums(Struct, frozen=True):
     @property
     def files(self) -> Sequence[tuple[bytes, bytes]]:
         return [checksums.unverified_files for checksums in self.documents if checksums.unverified_files]
+
+    @cached_property
+    def gpg_failures(self) -> dict[Hashable, ToolError]:
+        return {}
 
     def add_signatures(self, result: SourceResult, evaluations: Sequence[tuple[KeyEvaluation, ...]]) -> SourceResult:
         documents = [

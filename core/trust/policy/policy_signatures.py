@@ -4,15 +4,24 @@ This is the only rule by which a pin adds evidence. Policies share an audit, so 
 as the registry served it, and never builds on what another policy has verified.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.authentication.evidence.source_answers import Audit, PolicyVerification, SourceResult
+from lockwarden.core.authentication.evidence.source_answers import (
+    Audit,
+    KeylessRelease,
+    Outcome,
+    PolicyVerification,
+    SourceResult,
+)
 from lockwarden.core.authentication.keys.signing_keys import KeyEvaluation, SignatureState
 from lockwarden.core.trust.policy.model import GpgKeyFile, Policy, Rule, TrustedKey
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.causes import Cause
+from lockwarden.core.values.errors import Stage, ToolError
+from lockwarden.core.values.problem import Problem
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
 KEY_FROM_POLICY: Final = "the registry has no key, so this key is from the policy's `public_key` file"
@@ -34,11 +43,48 @@ def verify_with_policy_keys(policy: Policy, audit: Audit) -> Audit:
     def verify(result: SourceResult) -> SourceResult:
         if result.keyless is None:
             return result
-        evaluations = [tuple(_evaluate(*files, pins)) for files in result.keyless.files]
-        verified = result.keyless.add_signatures(result, evaluations)
+        verified = _add_signatures(result, result.keyless, pins, verifiers, audit)
         return replace(verified, verification=PolicyVerification(served=result, keys=verifiers))
 
     return replace(served, source_answers=tuple(map(verify, served.source_answers)))
+
+
+def _add_signatures(
+    result: SourceResult, keyless: KeylessRelease, pins: Sequence[TrustedKey], verifiers: Hashable, audit: Audit
+) -> SourceResult:
+    """Every rule must see the same result, even if gpg fails only once. The next audit tries again."""
+    if verifiers not in keyless.gpg_failures:
+        try:
+            return keyless.add_signatures(result, [tuple(_evaluate(*files, pins)) for files in keyless.files])
+        except ToolError as error:
+            keyless.gpg_failures[verifiers] = error
+    return _report_unchecked_signature(result, audit, keyless.gpg_failures[verifiers])
+
+
+def _report_unchecked_signature(result: SourceResult, audit: Audit, error: ToolError) -> SourceResult:
+    """As with a registry's own key, the checksums then neither confirm nor contradict a hash."""
+    message = f"the signature of SHA256SUMS could not be checked with the policy's `public_key`: {error.message}"
+    source = result.source.id
+    cause = Cause(
+        code=ProblemCode.SIGNATURE_NOT_CHECKED,
+        source=source,
+        stage=Stage.SIGNATURE,
+        subject=f"{audit.address} {audit.version}",
+    )
+    problem = Problem(
+        code=cause.code, severity=Severity.WARNING, message=message, hint=error.hint, source=source, cause=cause
+    )
+    return SourceResult(
+        source=result.source,
+        outcome=Outcome.NO_ANSWER,
+        detail=message,
+        hint=error.hint,
+        cause=cause,
+        ended_at=Stage.SIGNATURE,
+        problems=(problem,),
+        proxy=result.proxy,
+        keyless=result.keyless,
+    )
 
 
 def with_trial_key(policy: Policy, address: ProviderAddress, fingerprint: str, key_file: GpgKeyFile) -> Policy:

@@ -1,13 +1,14 @@
 """A pin's `public_key` verifies a signature although the registry has no key, and `pin` exports that key."""
 
 import os
+import re
 import shutil
 import subprocess
 from dataclasses import replace
 from functools import partial
 
 import pytest
-from builders.versioned_releases import LINUX, LOCK_FILE
+from builders.versioned_releases import LINUX, LOCK_FILE, WINDOWS, make_release
 from contract.gpg_signatures.gpg_keyring import open_keyring
 from end_to_end.support.repositories.fix_project import (
     MIRROR_URL,
@@ -17,11 +18,11 @@ from end_to_end.support.repositories.fix_project import (
     list_commands,
     render_rule,
 )
-from end_to_end.support.repositories.keyless import NEW, OLD, KeylessTeam
+from end_to_end.support.repositories.keyless import ADDRESS, NEW, OLD, KeylessTeam, break_gpg
 from end_to_end.support.repositories.rule_changes import MAIN, POLICY
 
 from lockwarden.core.review.signers.pin_plans import MergeAdvice
-from lockwarden.core.values.errors import SaveError
+from lockwarden.core.values.errors import NoAnswerError, SaveError, Stage, ToolError
 from lockwarden.core.workspace.project_store import ProjectStore
 
 pytestmark = pytest.mark.for_coverage
@@ -339,3 +340,66 @@ def test_a_mirror_needs_the_registrys_signature_too(team):
     check(team, "--source", MIRROR_URL, expected=3)
     team.write_pin(team.key, team.key.armor)
     check(team, "--source", MIRROR_URL, "--with-origin", expected=0)
+
+
+@pytest.mark.parametrize(
+    "error", [ToolError("the disk is full"), NoAnswerError("gpg timed out", stage=Stage.SIGNATURE)], ids=str
+)
+def test_a_gpg_failure_leaves_the_check_incomplete(team, monkeypatch, error):
+    team.write_pin(team.key, team.key.armor)
+    roots = [f"prod/{number}" for number in range(4)]
+    for root in roots:
+        team.lock(root, OLD)
+    with monkeypatch.context() as patch:
+        attempts = break_gpg(patch, error)
+        for provider in check(team, expected=3):
+            assert codes(provider) == {"signature-not-checked"}
+            assert {row["verdict"] for row in provider["hashes"]} == {"unchecked"}
+    # An attempt can take a minute, so the roots and the rules must share the failure.
+    assert 0 < len(attempts) < len(roots)
+    check(team, expected=0)
+
+
+def test_after_a_gpg_failure_no_command_passes_or_writes(team, monkeypatch):
+    team.write_pin(team.key, team.key.armor)
+    team.merge()
+    team.project.publish(OLD, NEW, mirrored=[OLD])
+    break_gpg(monkeypatch, ToolError("the disk is full"))
+    for command in (
+        ("check", "--no-base", "--source", MIRROR_URL, "--with-origin"),
+        ("upgrade", "widget", "dev"),
+        ("lock", "--platform", WINDOWS, "dev"),
+        ("fix", "dev"),
+        ("keys",),
+        ("pin", "widget", team.key.fingerprint, "--public-key", str(team.key_path)),
+    ):
+        result = team.run(*command, expected=3)
+        assert "the disk is full" in result.out + result.err, command
+    assert team.git("status", "--porcelain") == ""
+
+
+@pytest.mark.parametrize(("fault", "expected"), [("none", 0), ("other signer", 1), ("gpg fails", 3)])
+def test_resolve_verifies_the_version_that_it_takes(team, key_maker, monkeypatch, fault, expected):
+    team.write_pin(team.key, team.key.armor, extra=SIGNED)
+    team.merge()
+    team.git("switch", "--create", "bot")
+    team.lock("dev", NEW)
+    team.project.commit()
+    upgraded = team.project.read_lock("dev")
+    team.git("switch", "--create", "topic", MAIN)
+    team.project.write({f"dev/{LOCK_FILE}": re.sub(r'.*"h1:.*\n', "", team.project.read_lock("dev"), count=1)})
+    team.project.commit()
+    with pytest.raises(subprocess.CalledProcessError):
+        team.git("merge", "bot")
+    conflict = team.project.read_lock("dev")
+
+    if fault == "other signer":
+        signed_again = make_release(key_maker, team.stranger, ADDRESS, "1.1.0")
+        team.project.releases[NEW] = replace(team.project.releases[NEW], signature=signed_again.signature)
+        team.serve()
+    elif fault == "gpg fails":
+        break_gpg(monkeypatch, ToolError("the disk is full"))
+    output = team.run("resolve", "--write", "dev", expected=expected).out
+    assert team.project.read_lock("dev") == (conflict if expected else upgraded)
+    if not expected:
+        assert list_codes(output) == []

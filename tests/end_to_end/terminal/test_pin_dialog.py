@@ -4,13 +4,14 @@ import asyncio
 
 import pytest
 from end_to_end.support.repositories.fix_project import list_codes
-from end_to_end.support.repositories.keyless import KeylessTeam
+from end_to_end.support.repositories.keyless import KeylessTeam, break_gpg
 from end_to_end.support.tui.hint_following import confirm
 from end_to_end.support.tui.live_review import POLICY, LiveRepository
 from textual import events
 
 from lockwarden.core.trust.policy.edit import parse_generated_policy
 from lockwarden.core.trust.policy.pin_comments import iter_pin_comments
+from lockwarden.core.values.errors import ToolError
 from lockwarden.tui.review.key_change import KeyChangeScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.pin import PinScreen
@@ -110,3 +111,28 @@ def test_a_key_file_is_exported_with_its_pin_and_undone_with_it(project, tmp_pat
 
     LiveRepository(project, team.world).open(scenario, size=(80, 24))
     assert team.git("status", "--porcelain") == ""
+
+
+@pytest.mark.parametrize("has_key_file", [False, True])
+def test_a_gpg_failure_is_not_blamed_on_the_key(project, tmp_path_factory, request, has_key_file):
+    team = KeylessTeam.start(project, tmp_path_factory.mktemp("downloads"))
+    team.write_pin(team.key, team.key.armor if has_key_file else "")
+    team.merge()
+    patch = pytest.MonkeyPatch()
+    request.addfinalizer(patch.undo)
+    break_gpg(patch, ToolError("the disk is full"))
+
+    async def enter_file(d):
+        await d.press("t")
+        await d.reach(PinScreen)
+        await d.fill(str(team.key_path))
+        await d.until_shown("the disk is full")
+
+    async def try_again(d):
+        assert d.app.files.exit_code == 3
+        patch.undo()
+        await d.press("r")
+        await d.settle()
+        assert d.app.files.exit_code == 0
+
+    LiveRepository(project, team.world).open(try_again if has_key_file else enter_file, size=(160, 40))

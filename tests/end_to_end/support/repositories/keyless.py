@@ -7,6 +7,8 @@ from builders.versioned_releases import LOCK_FILE, list_hashes, render_entry, re
 from end_to_end.support.repositories.fix_project import LOCKED, Project, require_widget
 from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
 
+from lockwarden.core.authentication.gpg.verify import SignatureVerifier
+from lockwarden.core.workspace.files import policy_keys
 from lockwarden.demo.keys import SigningKey
 from lockwarden.demo.world import World
 
@@ -59,3 +61,16 @@ class KeylessTeam(Team):
     @property
     def policy(self) -> str:
         return (self.project.directory / POLICY).read_text()
+
+
+def break_gpg(monkeypatch, error: Exception) -> list[dict]:
+    """Fail only the verifications with a policy's key. Return the attempts."""
+    attempts = []
+
+    def fail(_, **arguments):
+        attempts.append(arguments)
+        raise error
+
+    policy_keys._verify.cache_clear()
+    monkeypatch.setattr(SignatureVerifier, "verify_blocking", fail)
+    return attempts
