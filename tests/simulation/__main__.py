@@ -61,7 +61,7 @@ def tabulate_events(outcomes: Sequence[Outcome]) -> Iterator[str]:
     yield "Set-ups: " + ", ".join(f"{number} {column}" for number, column in enumerate(columns, 1))
     yield f"{'Events (- is impossible)':36}total" + "".join(f"{number + 1:>4}" for number in range(len(columns)))
     missing = 0
-    rows = {name: event.impossible_with for name, event in EVENTS.items()}
+    rows = {name: event.impossible_with for name, event in EVENTS.items() if event.weight}
     rows |= {f"{habit}: {value}": () for habit, values in HABITS.items() for value in values[1:]}
     rows["push: True"] = ("no remote",)
     for name, impossible in rows.items():

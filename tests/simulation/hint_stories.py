@@ -130,5 +130,11 @@ _STORIES = (
             Step("promotion", is_merged=False),
         ],
     ),
+    Story(
+        "a new root is locked from a damaged plugin cache",
+        promise=4,
+        setup=SetUp(),
+        steps=[Step("root locked from a damaged plugin cache")],
+    ),
 )
 STORIES = {story.name: story for story in _STORIES}

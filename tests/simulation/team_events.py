@@ -298,6 +298,17 @@ def add_root_after_key_rotation(team: Team, choices: Choices) -> None:
     add_root(team, choices, with_lock_file=True)
 
 
+# Only a story takes this event. The hint needs another root with the same release, which a seed may lack.
+@change("root locked from a damaged plugin cache", weight=0)
+def copy_root_with_damaged_cache(team: Team, choices: Choices) -> None:
+    before = team.read().roots
+    copy_root(team, choices, with_lock_file=True)
+    (root,) = set(team.read().roots).difference(before)
+    entry = team.read().read_entries(root)[team.setup.qualify(WIDGET)]
+    damaged = team.outside.build(entry.address, entry.version, ATTACKER)[THIS_PLATFORM]
+    _replace_entry(team, root, replace(entry, hashes=(damaged.h1,)))
+
+
 @change("root added in envs/test")
 def add_test_environment(team: Team, choices: Choices) -> None:
     """It has no backend and no lock file, so it looks like a module's test."""

@@ -1,6 +1,6 @@
 """What the roots of a repository lock at the base. A change that only repeats it brings nothing new."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from msgspec import Struct
 
@@ -25,12 +25,16 @@ class BaseLocks(Struct, frozen=True):
     def find_hashes(self, address: ProviderAddress, version: Version) -> frozenset[Hash]:
         """Return the hashes that any root locks for a release, under the address of either public registry."""
         addresses = address, *iter_equivalent_addresses(address)
-        return frozenset[Hash]().union(*(hashes for item in addresses for hashes in self.list_hash_sets(item, version)))
+        entries = (entry for item in addresses for entry in self.iter_entries(item, version))
+        return frozenset[Hash]().union(*(hashes for hashes, _ in entries))
 
     def find_earlier_hashes(self, address: ProviderAddress, version: Version) -> frozenset[Hash]:
         """Return the release's hashes in the base's history. A check has those that it needs in its `Comparison`."""
         return frozenset() if self.search_history is None else self.search_history(address, version)
 
-    def list_hash_sets(self, address: ProviderAddress, version: Version) -> list[frozenset[Hash]]:
-        """Return the hashes of each entry that locks a release."""
-        return [hashes for releases in self.commits for hashes in releases.get(address, {}).get(version, ())]
+    def iter_entries(
+        self, address: ProviderAddress, version: Version
+    ) -> Iterator[tuple[frozenset[Hash], Sequence[str]]]:
+        """Yield the hashes of each entry that locks a release, with the lock files that have that entry."""
+        for releases in self.commits:
+            yield from releases.get(address, {}).get(version, {}).items()

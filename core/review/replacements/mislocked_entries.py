@@ -8,28 +8,38 @@ from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.repairs.repair_rules import find_suspect_hashes, was_published
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.hashes import ZH, Hash
+from lockwarden.core.values.remedies import LockAgain
 
 
-def is_mislocked(provider: ProviderReview, context: ReviewContext) -> bool:
-    """Return whether locking the entry again would erase no evidence of a replaced package."""
+def suggest_locking_again(provider: ProviderReview, context: ReviewContext) -> str:
+    """Return a hint only if locking the entry again would erase no evidence of a replaced package."""
     entry, audit, base_locks = provider.entry, provider.audit, context.change.base_locks
     suspects = find_suspect_hashes(provider)
     if not suspects or base_locks is None or audit is None or audit.origin is None or not audit.origin.platforms:
-        return False
+        return ""
 
     # 1. A bad hash that the base has accepted, or that the registry once published, is such evidence.
     if suspects & context.change.find_accepted_hashes(entry) or was_published(provider, suspects, context):
-        return False
+        return ""
 
     # 2. A package that a source serves needs a review. Locking the entry again would drop it unseen.
     if any(row.observations for row in provider.rows if row.hash in suspects):
-        return False
+        return ""
 
     # 3. One root must vouch for every platform. The bad hash could be that of any platform that it lacks.
     evidence = Evidence(audit)
-    for hashes in base_locks.list_hash_sets(entry.address, entry.version):
-        confirmed = (hash_ for hash_ in hashes if hash_.scheme == ZH and evidence.confirms(hash_))
-        if audit.origin.platforms <= {platform for hash_ in confirmed for platform in evidence.get_platforms(hash_)}:
-            return True
-    return False
+    intact: dict[frozenset[Hash], str] = {}
+    for hashes, paths in base_locks.iter_entries(entry.address, entry.version):
+        checksums = [hash_ for hash_ in hashes if hash_.scheme == ZH]
+        platforms = {platform for hash_ in checksums for platform in evidence.get_platforms(hash_)}
+        # The user may copy these hashes, so a bad one among them must not spread.
+        if audit.origin.platforms <= platforms and all(map(evidence.confirms, checksums)):
+            intact.setdefault(hashes, min(paths))
+    if not intact:
+        return ""
+
+    # 4. The root's own earlier entry has the platforms that this root needs.
+    earlier = (side.get_entry(entry.address) for side in context.sides)
+    own = (intact[old.hash_set] for old in earlier if old is not None and old.hash_set in intact)
+    return LockAgain(next(own, min(intact.values()))).offer()

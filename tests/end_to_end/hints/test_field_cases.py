@@ -20,6 +20,7 @@ from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, WITH_ORIG
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     PLANTED_H1,
+    PLANTED_ZH,
     drop_zh,
     list_codes,
     list_commands,
@@ -34,9 +35,14 @@ from lockwarden.demo.world import Response
 pytestmark = pytest.mark.for_coverage
 
 PROVIDER_BLOCK = 'provider "widget" {}\n'
+HASHES = re.compile(r"(?s)  hashes = \[.*?\]\n")
 
 
 # An entry that was locked wrongly
+
+
+def find_intact_lock_file(output: str) -> str:
+    return re.search(r"`hashes` from (\S+) at the base", output)[1]
 
 
 def add_mislocked_root(team: Team, cause: str) -> None:
@@ -60,12 +66,34 @@ def test_mislocked_entry_is_locked_again(two_roots: Team, cause: str, is_committ
         assert not re.search("deny|republished", output)
     assert two_roots.project.read_lock("new") == before
 
-    two_roots.project.write({f"new/{LOCK_FILE}": re.sub(r"(?s)  hashes = \[.*?\]\n", "", before)})
     if is_committed:
-        two_roots.project.commit()
-    two_roots.run(*list_commands(output)[0])
+        intact = two_roots.git("show", f"{MAIN}:{find_intact_lock_file(output)}")
+        two_roots.project.write({f"new/{LOCK_FILE}": HASHES.sub(HASHES.search(intact)[0], before)})
+    else:
+        two_roots.project.write({f"new/{LOCK_FILE}": HASHES.sub("", before)})
+        two_roots.run(*list_commands(output)[0])
     assert str(two_roots.project.releases["old"].packages[LINUX].h1) in two_roots.project.read_lock("new")
-    two_roots.run("check")
+
+    # Both hooks and CI accept the result.
+    two_roots.git("add", "--all")
+    two_roots.run_hook()
+    two_roots.run("fix", "--names-follow", "--", f"new/{LOCK_FILE}")
+    two_roots.project.commit()
+    two_roots.review()
+
+
+@pytest.mark.parametrize("reason", ["its own platforms", "another bad hash"])
+def test_hashes_are_copied_from_the_right_root(two_roots: Team, reason: str) -> None:
+    if reason == "its own platforms":
+        two_roots.lock("prod/app", "old", platforms=[LINUX])
+        root = "prod/app"
+    else:
+        two_roots.lock("dev", "old", PLANTED_ZH)
+        root = "new"
+    two_roots.merge()
+    two_roots.git("switch", "--create", "topic")
+    two_roots.lock(root, "all replaced")
+    assert find_intact_lock_file(two_roots.run("check", root, expected=1).out) == f"prod/app/{LOCK_FILE}"
 
 
 @pytest.mark.parametrize("base", ["has the bad hash", "lacks a zh", "has no zh"])

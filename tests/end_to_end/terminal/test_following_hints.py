@@ -17,8 +17,9 @@ from end_to_end.support.repositories.fix_project import (
     render_rule,
     require_widget,
 )
+from end_to_end.support.repositories.keyless import KeylessTeam
 from end_to_end.support.tui.hint_following import approve, confirm, deny_version, follow, open_repository, read_approved
-from end_to_end.support.tui.live_review import POLICY
+from end_to_end.support.tui.live_review import POLICY, LiveRepository
 from fakes.conflicts import conflict_app
 from fakes.driver import Driver, drive
 from fakes.modules import configuration, get_module_lock_path, modules_app, open_modules_screen
@@ -29,6 +30,7 @@ from lockwarden.core.values import Hash
 from lockwarden.core.values.approval_remedies import ApproveVersion, LockApprovedVersions, RenewApproval
 from lockwarden.core.values.hints import Command, Remedy
 from lockwarden.core.values.remedies import (
+    AddKeyFile,
     DenyVersion,
     DropLeftovers,
     FillMirror,
@@ -51,6 +53,7 @@ from lockwarden.tui.review import steps
 from lockwarden.tui.review.fix_preview import FixScreen
 from lockwarden.tui.review.key_change import KeyChangeScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.pin import PinScreen
 from lockwarden.tui.screens.version_picker import VersionPickerScreen
 from lockwarden.tui.state.review_state import Tab
 
@@ -61,7 +64,7 @@ OUTSIDE_THE_TUI = (
     DropLeftovers(),
     FillMirror(),
     KeepUnservedBuild(),
-    LockAgain(),
+    LockAgain(LOCK_FILE),
     LockApprovedVersions(),
     RemoveHash(),
     RestoreEntry("main"),
@@ -100,6 +103,31 @@ def rotated_key(project: Project) -> None:
 
     repository.open(scenario, size=(80, 24))
     assert re.findall(r'signing_key "(\w+)"', (project.directory / POLICY).read_text()) == [old, new]
+
+
+@covers(AddKeyFile, "pin")
+def key_that_the_registry_lacks(project: Project) -> None:
+    downloads = project.directory.parent / "publisher"
+    downloads.mkdir()
+    team = KeylessTeam.start(project, downloads)
+    team.write_pin(team.key)
+    team.merge()
+
+    async def scenario(d: Driver) -> None:
+        assert "pinned-key-missing" in d.codes
+        await follow(d, "add its file")
+        await d.reach(PinScreen)
+        await d.fill(str(team.key_path))
+        await d.until_shown("signed by")
+        await d.press("enter", "enter")
+        await confirm(d)
+        assert d.app.files.exit_code == 0
+        assert "to add its file" not in d.prose
+
+    LiveRepository(project, team.world).open(scenario, size=(80, 24))
+    assert team.export_path.name in team.policy
+    team.merge()
+    team.run("check", "--no-base")
 
 
 @covers("approve package")

@@ -33,13 +33,13 @@ from lockwarden.core.review.repairs.repair_rules import (
     was_published,
 )
 from lockwarden.core.review.replacements.bans import suggest_ban
-from lockwarden.core.review.replacements.mislocked_entries import is_mislocked
+from lockwarden.core.review.replacements.mislocked_entries import suggest_locking_again
 from lockwarden.core.terraform.lockfile.model import LockedProvider
 from lockwarden.core.trust.policy.model import combine_policies
 from lockwarden.core.values import Version
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.hints import join_sentences
-from lockwarden.core.values.remedies import REPLACEMENT_HINT, REVIEW_HINT, LockAgain
+from lockwarden.core.values.remedies import REPLACEMENT_HINT, REVIEW_HINT
 from lockwarden.core.values.text.amounts import summarize_names
 from lockwarden.core.workspace.context_finder import ContextFinder
 
@@ -109,9 +109,9 @@ async def inspect_entry(
         return Tampering(current=refusal)
 
     # 8. Another root may show the same. The refusal stays, because only the user knows where the hashes came from.
-    if is_mislocked(provider, finder.history.prepare_write(target.lock_file, target.context)):
+    if hint := suggest_locking_again(provider, finder.history.prepare_write(target.lock_file, target.context)):
         message = f"version {entry.version} locks a package that is not published"
-        return Tampering(current=Refusal(message, LockAgain().offer(), RefusalKind.REPLACED))
+        return Tampering(current=Refusal(message, hint, RefusalKind.REPLACED))
 
     return _report_replacement(
         f"version {entry.version} may have been republished with a different package for {names}", provider, target
