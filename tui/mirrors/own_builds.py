@@ -1,7 +1,6 @@
 """Render how the selected packages compare with the user's own archives."""
 
 from collections.abc import Iterator, Sequence
-from typing import Final
 
 from textual.content import Content
 
@@ -12,12 +11,7 @@ from lockwarden.tui.mirrors.differences import format_platforms
 from lockwarden.tui.mirrors.render import format_release
 from lockwarden.tui.render.prose import wrap_hanging
 from lockwarden.tui.render.text import render_plain
-
-MARKS: Final = {
-    BuildMatch.DIFFERENT: ("✗", "different from your build", "$text-error"),
-    BuildMatch.NOT_COMPARED: ("?", "not compared", "$text-warning"),
-    BuildMatch.SAME: ("✓", "same as your build", "$text-success"),
-}
+from lockwarden.tui.screens.own_build_form import MARKS
 
 
 def render_own_builds(

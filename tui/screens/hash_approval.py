@@ -8,11 +8,10 @@ from textual.content import Content
 from lockwarden.core.review.mirrors.own_archives import BuildMatch, BuildName, OwnBuilds, compare_hash, name_builds
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
-from lockwarden.tui.mirrors.own_builds import MARKS
 from lockwarden.tui.render.prose import wrap_hanging
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.screens.approval import ApprovalForm, render_hashes
-from lockwarden.tui.screens.own_build_form import OwnBuildScreen
+from lockwarden.tui.screens.own_build_form import MARKS, OwnBuildScreen
 
 
 class HashApprovalScreen(OwnBuildScreen):

@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Callable, Collection, Iterator
 from datetime import date
 from threading import Event
+from typing import Final
 
 from textual import on, work
 from textual.app import ComposeResult
@@ -11,7 +12,7 @@ from textual.containers import Horizontal
 from textual.content import Content
 from textual.widgets import Input, Label
 
-from lockwarden.core.review.mirrors.own_archives import BuildName, OwnBuilds
+from lockwarden.core.review.mirrors.own_archives import BuildMatch, BuildName, OwnBuilds
 from lockwarden.core.system.typed_paths import split_typed_paths
 from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import LockwardenError
@@ -19,6 +20,12 @@ from lockwarden.tui.render.prose import render_message
 from lockwarden.tui.render.styles import SEVERITIES, WAITING
 from lockwarden.tui.screens.approval import ApprovalForm, ApprovalScreen
 from lockwarden.tui.widgets.line_input import TYPING_PAUSE_SECONDS, LineInput
+
+MARKS: Final = {
+    BuildMatch.DIFFERENT: ("✗", "different from your build", "$text-error"),
+    BuildMatch.NOT_COMPARED: ("?", "not compared", "$text-warning"),
+    BuildMatch.SAME: ("✓", "same as your build", "$text-success"),
+}
 
 
 class OwnBuildScreen(ApprovalScreen):
