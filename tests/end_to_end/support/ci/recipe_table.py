@@ -94,6 +94,7 @@ EXCUSED = {
         ("adopt.md", "check\nlockwarden fix"),
         ("adopt.md", "git add --all"),
         ("air-gap.md", "fill-mirror --output ../providers\nlockwarden bundle"),
+        ("changes.md", "git -C shared"),
         ("changes.md", "git merge --no-commit"),
         ("opentofu.md", "Move to OpenTofu"),
         ("requirements.md", "lockwarden fix envs/dev"),

@@ -9,8 +9,9 @@ from end_to_end.support.documentation.example_roots import find_scenario, write_
 from fakes.git_commands import git
 
 from lockwarden.demo.builder import DemoWorld
-from lockwarden.demo.lockfile import NAME, render_demo_lock_file
+from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
 from lockwarden.demo.releases import Release
+from lockwarden.demo.scenario import get_h1_hashes, signed_hashes
 
 
 def _add_root(root: Path, release: Release, constraint: str = "") -> None:
@@ -23,6 +24,12 @@ def _add_demo_root(root: Path, demo: DemoWorld, provider: str) -> None:
     scenario = find_scenario(demo, provider)
     write_constraint(root, scenario.release)
     (root / NAME).write_text(render_demo_lock_file([scenario.lock]), encoding="utf-8")
+
+
+def _add_root_with_hashes(root: Path, release: Release, hashes: tuple[str, ...]) -> None:
+    entry = LockEntry(address=release.address, version=release.version, constraints=release.version, hashes=hashes)
+    write_constraint(root, release)
+    (root / NAME).write_text(render_demo_lock_file([entry]), encoding="utf-8")
 
 
 def _find_releases(demo: DemoWorld, provider: str) -> tuple[Release, Release]:
@@ -42,6 +49,16 @@ def _commit(top: Path, subject: str) -> None:
     git(top, "-c", "user.name=A", "-c", "user.email=a@example.test", "commit", "-m", subject)
 
 
+def _add_submodule(root: Path, old: Release, new: Release) -> None:
+    """Add a repository that locks `old`, for the parent to record. Its branch `upgrade` locks `new`."""
+    _add_root(root, old)
+    commit_all(root)
+    git(root, "switch", "-c", "upgrade")
+    _add_root(root, new)
+    _commit(root, "Upgrade the provider")
+    git(root, "switch", "main")
+
+
 def _prepare_changes(top: Path, demo: DemoWorld) -> None:
     """`dev` has an old error, and the checked-out branch upgrades `prod`. Each further example has a branch."""
     old_widget, widget = _find_releases(demo, "acme/widget")
@@ -51,6 +68,7 @@ def _prepare_changes(top: Path, demo: DemoWorld) -> None:
     _pin_keys(top, old_relay)
     _add_root(top / "prod", old_widget)
     _add_root(top / "stage", widget)
+    _add_submodule(top / "shared", old_widget, widget)
     commit_all(top)
 
     git(top, "switch", "-c", "downgrade", "main")
@@ -78,11 +96,29 @@ def _prepare_changes(top: Path, demo: DemoWorld) -> None:
     _commit(top, "Upgrade widget")
 
 
+def _add_own_build(top: Path, demo: DemoWorld) -> None:
+    """Put the mirror's build of acme/ferry in `dist`, and lock it in `own-build`."""
+    ferry = find_scenario(demo, "acme/ferry")
+    assert ferry.mirrored is not None
+    packages = ferry.mirrored.packages
+    (top / "dist").mkdir()
+    archive = top / "dist" / f"terraform-provider-ferry_{ferry.release.version}_linux_amd64.zip"
+    archive.write_bytes(packages["linux_amd64"].archive)
+    hashes = (*signed_hashes(ferry.release), *get_h1_hashes(packages, "linux_amd64"))
+    _add_root_with_hashes(top / "own-build", ferry.release, hashes)
+
+
 def _prepare_mirrors(top: Path, demo: DemoWorld) -> None:
     """The mirror serves acme/widget unchanged, patches acme/ferry and zips acme/kiln again."""
     for root, provider in (("app", "acme/widget"), ("patched", "acme/ferry"), ("rezipped", "acme/kiln")):
         _add_root(top / root, find_scenario(demo, provider).release)
+    widget = find_scenario(demo, "acme/widget").release
+    _add_root_with_hashes(top / "h1-only", widget, get_h1_hashes(widget.packages, *widget.packages))
+    _add_own_build(top, demo)
     commit_all(top)
+    # `approve` records Git's identity.
+    git(top, "config", "user.name", "A")
+    git(top, "config", "user.email", "a@example.test")
 
 
 def _write_conflict(root: Path, ours: Release, theirs: Release) -> None:
