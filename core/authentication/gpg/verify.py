@@ -24,6 +24,7 @@ from lockwarden.core.system.processes import find_program
 from lockwarden.core.values.errors import NoAnswerError, ToolError
 
 _OUTDATED_COPY: Final = "the registry serves an outdated copy of this key, which the publisher has since renewed"
+_RETRY_HINT: Final = "check that `gpg --version` works and that the machine is not overloaded, then try again"
 
 
 def find_gpg(environ: Mapping[str, str]) -> Path:
@@ -47,6 +48,8 @@ class _Job(_GpgContext, frozen=True, kw_only=True):
 
     document: bytes
     signatures: DetachedSignatures
+    has_own_keys: bool
+    """Whether the keys are the user's. A registry's key may be built to stall gpg, so that counts against it."""
 
 
 class SignatureVerifier:
@@ -109,8 +112,12 @@ class SignatureVerifier:
         )
 
     def verify_blocking(self, *, document: bytes, signature: bytes, offered: Sequence[str]) -> SignatureReport:
-        """Like `verify`, but in the calling thread."""
-        return self._verify(document, signature, tuple(offered), Cancellation(), get_current_budget())
+        """Like `verify`, but in the calling thread, and with the user's own keys.
+
+        Also raises ToolError if gpg gives no result, because that says nothing about the release.
+        """
+        budget = get_current_budget()
+        return self._verify(document, signature, tuple(offered), Cancellation(), budget, has_own_keys=True)
 
     def inspect_keys(self, armor: str) -> tuple[str, tuple[KeySeen, ...]]:
         """Return a key block's error (empty if usable) and its keys in their current state. Raises like `verify`."""
@@ -121,11 +128,19 @@ class SignatureVerifier:
         )
 
     def _verify(
-        self, document: bytes, signature: bytes, offered: tuple[str, ...], cancellation: Cancellation, budget: Budget
+        self,
+        document: bytes,
+        signature: bytes,
+        offered: tuple[str, ...],
+        cancellation: Cancellation,
+        budget: Budget,
+        *,
+        has_own_keys: bool = False,
     ) -> SignatureReport:
         job = _Job(
             document=document,
             signatures=self._read(document, signature),
+            has_own_keys=has_own_keys,
             now=self._clock(),
             cancellation=cancellation,
             budget=budget,
@@ -201,6 +216,9 @@ class SignatureVerifier:
             document.write_bytes(job.document)
             packet = candidate.signature.encode_with_issuer(candidate.signature.key_id)
             log = self._create_gpg(home, job).check(signature=packet, document=document)
+        has_no_result = bool(log.stopped) or log.was_interrupted or not log.lines
+        if has_no_result and job.has_own_keys:
+            raise ToolError(log.stopped or "gpg ended without a result", hint=_RETRY_HINT)
         if log.stopped:
             return _build_undecodable_result(position, log.stopped)
         if not log.lines:

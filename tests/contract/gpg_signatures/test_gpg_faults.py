@@ -251,6 +251,14 @@ class TestInterruptedGpg:
         report = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
         assert report.judgements[0].state is SignatureState.UNDECODABLE_KEY
 
+    @pytest.mark.parametrize("command", ["kill -KILL $$", "exec yes", "exit 2"])
+    def test_failure_with_an_own_key_is_not_blamed_on_the_release(self, disturb, signature, armor, command) -> None:
+        verifier = disturb("--verify", command, times=2 if "kill" in command else 1)
+        with pytest.raises(ToolError):
+            verifier.verify_blocking(document=DOCUMENT, signature=signature, offered=[armor])
+        report = verifier.verify_blocking(document=DOCUMENT + b"x", signature=signature, offered=[armor])
+        assert report.judgements[0].state is SignatureState.BAD
+
 
 def test_unwritable_temporary_directory_is_named(gpg_program: Path, tmp_path: Path, armor: str) -> None:
     verifier = SignatureVerifier(gpg_program, clock=lambda: NOW, folder=tmp_path / "gone")
