@@ -8,7 +8,7 @@ from dataclasses import dataclass
 import httpx
 import pytest
 
-from lockwarden.core.sources.http.transport.connections import open_client
+from lockwarden.core.sources.http.transport.connections import TlsContexts, open_client
 from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.demo.world import Response
 from servers.https import ConnectionFault, HttpsServer
@@ -68,10 +68,12 @@ def use_real_connections() -> Iterator[None]:
         _ROUTES[:] = saved
 
 
-def _open(settings: HttpSettings, transport: httpx.AsyncBaseTransport | None) -> httpx.AsyncClient:
+def _open(
+    settings: HttpSettings, transport: httpx.AsyncBaseTransport | None, contexts: TlsContexts | None
+) -> httpx.AsyncClient:
     route = next((route for route in _ROUTES if route.matches(settings)), None)
     if transport is not None or route is None:
-        return open_client(settings, transport)
+        return open_client(settings, transport, contexts)
     return open_client(settings, _DirectTransport(route, settings))
 
 

@@ -154,7 +154,8 @@ def check_out_branch(
         base = select_base(own, private, commit, named_base)
         branch = replace(branch, base=base.name)
         head, branch = _merge(private, branch, base, commands, is_guess=named_base is None)
-        private = _move_head(private, head, own)
+        if head != commit.id:
+            private = _move_head(private, head, own)
         changed = _list_changed_paths(private, base)
         tree = TreeWithMirrors(private.git, head, own.root, changed)
         tree.populate()

@@ -84,7 +84,7 @@ def _may_hooks_run_branch(repository: Repository) -> bool:
     if configured:
         directory = top / configured[-1]
     else:
-        common = git.check_output("rev-parse", "--git-common-dir", operation=_OPERATION)
+        common = git.check_shared_output("rev-parse", "--git-common-dir", operation=_OPERATION)
         directory = top / os.fsdecode(common.removesuffix(b"\n")) / "hooks"
 
     # 1. The user's own hook can run a file of the checkout, as pre-commit's does with `.pre-commit-config.yaml`.

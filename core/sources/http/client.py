@@ -31,7 +31,7 @@ from lockwarden.core.sources.http.server_messages import extract_secrets, select
 from lockwarden.core.sources.http.shared_responses import SharedDocument, SharedResponses
 from lockwarden.core.sources.http.signed_links import ListedLink, Relist
 from lockwarden.core.sources.http.silent_hosts import SilentHosts
-from lockwarden.core.sources.http.transport.connections import open_client
+from lockwarden.core.sources.http.transport.connections import TlsContexts, open_client
 from lockwarden.core.sources.http.transport.proxies import bypasses_proxy, select_proxy, uses_proxy
 from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.sources.http.transport.tls import fetch_certificate_issuer
@@ -101,7 +101,8 @@ class HttpClient:
     async def __aenter__(self) -> Self:
         """Load the trusted certificates. Raises InputError if they or a proxy variable are invalid."""
         _log_settings(self.settings)
-        self._client = await asyncio.to_thread(open_client, self.settings, self._transport)
+        contexts = None if self.responses is None else self.responses.get_store(TlsContexts)
+        self._client = await asyncio.to_thread(open_client, self.settings, self._transport, contexts)
         return self
 
     async def __aexit__(self, *_: object) -> None:

@@ -56,7 +56,8 @@ class Branch(Commit, frozen=True, kw_only=True):
 def list_shared_branches(git: Git) -> list[Branch]:
     """Return the branches of the remotes, or the local branches if there is no remote. Raises GitError."""
     arguments = ("for-each-ref", "--format=%(objectname) %(refname) %(symref)", _REMOTES, _HEADS)
-    rows = [line.split(" ") for line in _split_lines(git.check_output(*arguments, operation="list the branches"))]
+    listing = git.check_shared_output(*arguments, operation="list the branches")
+    rows = [line.split(" ") for line in _split_lines(listing)]
     defaults = {target for _, _, target in rows}
     prefix, depth = _HEADS, 2
     if any(ref.startswith(_REMOTES) for _, ref, _ in rows):

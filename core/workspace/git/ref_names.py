@@ -103,7 +103,7 @@ def _resolve_ref(git: Git, ref: str, operation: str) -> Iterator[NamedCommit]:
 
 
 def _list_refs(git: Git, refs: Sequence[str], operation: str) -> list[str]:
-    stdout = git.check_output("for-each-ref", "--format=%(refname)", *refs, operation=operation)
+    stdout = git.check_shared_output("for-each-ref", "--format=%(refname)", *refs, operation=operation)
     return os.fsdecode(stdout).split("\n")
 
 

@@ -90,9 +90,10 @@ def find_merge_base(git: Git, revision: Commit, other: str = "HEAD") -> Commit:
     Falls back to `revision` for unrelated histories and clones that are too shallow.
     """
     operation = f"find the merge base with {escape_controls(revision.name)}"
-    if resolve_commit_id(git, other, operation=operation) == revision.id:
+    other_id = resolve_commit_id(git, other, operation=operation)
+    if other_id == revision.id:
         return revision
-    result = git.run("merge-base", revision.id, other, operation=operation)
+    result = git.run_shared("merge-base", revision.id, other_id or other, operation=operation)
     id_ = result.stdout.decode("ascii", "replace").strip()
     if result.exit_code != 0 or id_ == revision.id or OBJECT_ID.fullmatch(id_) is None:
         return revision

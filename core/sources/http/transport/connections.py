@@ -191,7 +191,24 @@ _MAX_CONNECTIONS: Final = 100
 _MAX_IDLE_CONNECTIONS: Final = 50
 
 
-def open_client(settings: HttpSettings, transport: httpx.AsyncBaseTransport | None) -> httpx.AsyncClient:
+class TlsContexts:
+    """Lets the audits of one command load the trusted certificates once, which takes 50 ms for a system's store."""
+
+    def __init__(self) -> None:
+        self._by_files: dict[tuple[str, ...], ssl.SSLContext] = {}
+
+    def get(self, settings: HttpSettings) -> ssl.SSLContext:
+        files = settings.ca_file, settings.ca_folders, settings.client_certificate, settings.client_key
+        if files not in self._by_files:
+            context = create_tls_context(ca_file=settings.ca_file, ca_directories=settings.ca_folders)
+            load_client_certificate(context, certificate=settings.client_certificate, key=settings.client_key)
+            self._by_files[files] = context
+        return self._by_files[files]
+
+
+def open_client(
+    settings: HttpSettings, transport: httpx.AsyncBaseTransport | None, contexts: TlsContexts | None = None
+) -> httpx.AsyncClient:
     """Create an httpx client, which the caller must close. `transport` replaces the network.
 
     As in Terraform, proxies are not used for loopback. Raises InputError for an invalid proxy variable, CA certificate
@@ -201,8 +218,7 @@ def open_client(settings: HttpSettings, transport: httpx.AsyncBaseTransport | No
     cookies = CookieJar(DefaultCookiePolicy(allowed_domains=[]))  # rejects all cookies
     if transport is not None:
         return httpx.AsyncClient(transport=transport, headers=headers, cookies=cookies, trust_env=False)
-    verify = create_tls_context(ca_file=settings.ca_file, ca_directories=settings.ca_folders)
-    load_client_certificate(verify, certificate=settings.client_certificate, key=settings.client_key)
+    verify = (contexts or TlsContexts()).get(settings)
     # HTTP_PROXY is irrelevant, even if invalid, unless plain HTTP is allowed for some host.
     schemes = ("https", "http") if settings.insecure_http_hosts else ("https",)
     proxied = {

@@ -45,7 +45,7 @@ def write_git_directory(lender: Git, top: Path, commit: str) -> None:
     (directory / "info/sparse-checkout").touch()
     (directory / LENDER_FILE).symlink_to(lender.directory)
 
-    common = lender.check_output("rev-parse", "--git-common-dir", operation=_OPERATION)
+    common = lender.check_shared_output("rev-parse", "--git-common-dir", operation=_OPERATION)
     lent = lender.directory / os.fsdecode(common.removesuffix(b"\n"))
     (directory / "objects/info/alternates").write_bytes(_quote(os.fsencode(lent / "objects")) + b"\n")
     for name in _BORROWED_FILES:

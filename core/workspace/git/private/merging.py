@@ -9,6 +9,7 @@ from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.text.amounts import summarize_names
 from lockwarden.core.workspace.git.errors import build_git_error
 from lockwarden.core.workspace.git.executable import Git
+from lockwarden.core.workspace.git.objects import resolve_object_id
 from lockwarden.core.workspace.git.process import GitOutput
 from lockwarden.core.workspace.git.revisions import is_shallow
 from lockwarden.core.workspace.git.trees import format_git_path
@@ -41,7 +42,7 @@ def merge_commits(private: Git, target: str, branch: str) -> Merged | Conflict:
     git = _without_configuration(private)
     fork_points = _list_fork_points(git, target, branch)
     if fork_points == [target]:
-        return Merged(branch, is_empty=_read_tree_id(git, branch) == _read_tree_id(git, target))
+        return Merged(branch, is_empty=_read_tree_id(private, branch) == _read_tree_id(private, target))
 
     options = ("--write-tree", "-z", "--name-only", "--no-messages")
     result = git.run("merge-tree", *options, target, branch, operation=_OPERATION)
@@ -51,7 +52,7 @@ def merge_commits(private: Git, target: str, branch: str) -> Merged | Conflict:
         return Conflict(tuple(conflicts))
     if result.exit_code != 0:
         tree = _combine_trees(git, fork_points, target, branch, cause=_explain_failure(git, result))
-    return Merged(_write_commit(git, tree, target, branch), is_empty=tree == _read_tree_id(git, target))
+    return Merged(_write_commit(git, tree, target, branch), is_empty=tree == _read_tree_id(private, target))
 
 
 def _without_configuration(git: Git) -> Git:
@@ -78,7 +79,11 @@ def build_shallow_error() -> GitError:
 
 
 def _read_tree_id(git: Git, commit: str) -> str:
-    return git.check_output("rev-parse", "--verify", f"{commit}^{{tree}}", operation=_OPERATION).decode().strip()
+    """The running `cat-file` saves a process. For a missing tree, `rev-parse` raises the error that says why."""
+    name = f"{commit}^{{tree}}"
+    if id_ := resolve_object_id(git, name, operation=_OPERATION):
+        return id_
+    return git.check_output("rev-parse", "--verify", name, operation=_OPERATION).decode().strip()
 
 
 def _explain_failure(git: Git, result: GitOutput) -> GitError:

@@ -7,7 +7,7 @@ import httpx
 import pytest
 from builders.tables import table
 
-from lockwarden.core.sources.http.transport.connections import open_client
+from lockwarden.core.sources.http.transport.connections import TlsContexts, open_client
 from lockwarden.core.sources.http.transport.proxies import select_proxy, uses_proxy
 from lockwarden.core.sources.http.transport.settings import HttpSettings
 from lockwarden.core.system import environment as surroundings
@@ -87,3 +87,12 @@ def test_upper_case_variable_wins_unless_empty(monkeypatch: pytest.MonkeyPatch, 
     monkeypatch.setenv("HTTPS_PROXY", upper_case)
     monkeypatch.setenv("https_proxy", SOCKS)
     assert surroundings.get_proxies()["https"] == expected
+
+
+def test_clients_share_a_tls_context_only_if_they_name_the_same_files(tmp_path) -> None:
+    contexts = TlsContexts()
+    first = contexts.get(HttpSettings())
+    assert contexts.get(HttpSettings(offline=True)) is first
+    assert contexts.get(HttpSettings(ca_folders=str(tmp_path))) is not first
+    with pytest.raises(InputError):
+        contexts.get(HttpSettings(client_certificate=str(tmp_path / "missing.pem")))
