@@ -28,6 +28,8 @@ from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.files.disk_tree import DiskTree
 from lockwarden.core.workspace.files.policy_files import POLICY_VARIABLE, list_policy_parts
 from lockwarden.core.workspace.git.repository import Repository
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.workspace.locked_providers import list_committed_providers
 from lockwarden.tui.state.branch_queue import LoadedBranches, SwitchPlan
 
 
@@ -92,7 +94,8 @@ class BranchesOnDisk:
         if (checkout := self._get_checkout()) is None:
             raise InputError("no branch is open")
         result = replace(result, options=checkout.point_hints(self._options.repeated))
-        withheld = Withholding(known_providers=frozenset(), has_modules=lacks_modules)
+        known_providers = list_committed_providers(self.open_repository(), checkout.base.id)
+        withheld = Withholding(known_providers=known_providers, has_modules=lacks_modules)
         return condense_result(checkout.complete(result), checkout, withheld)
 
     def find_top(self) -> Path:
@@ -100,4 +103,7 @@ class BranchesOnDisk:
 
     def plan_switch(self, revision: str, commit: str) -> SwitchPlan:
         repository = self.open_repository()
-        return SwitchPlan(repository.root, plan_switch(repository, revision, commit))
+        # The branch may lack the directory of this session and of the user's shell. Git keeps the one that it runs in.
+        is_inside = UntrustedPaths.from_paths([str(self._setup.origin)]).roots == (repository.root,)
+        directory = self._setup.origin if is_inside else repository.root
+        return SwitchPlan(directory, plan_switch(repository, revision, commit))

@@ -16,7 +16,7 @@ from lockwarden.core.reports.model.upgrades import MAJOR
 from lockwarden.core.values.text.amounts import format_count
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.styles import ATTENTION, MAJOR_STYLE, WAITING, ColorRole, Indicator
-from lockwarden.tui.render.text import escape_and_limit, measure_width, shorten, shorten_middle
+from lockwarden.tui.render.text import escape_and_limit, measure_width, shorten, shorten_middle, shorten_start
 
 INDICATORS: Final = {
     Standing.FAILED: ATTENTION[Attention.FAILED],
@@ -116,13 +116,18 @@ def _format_name(branch: ListedBranch, prefix: str) -> str:
     return escape_and_limit(_remove_prefix(branch.name, prefix))
 
 
+def _shorten_name(name: str, width: int) -> str:
+    """A name with directories starts with its bot, and ends with its provider."""
+    return shorten_start(name, width) if "/" in name else shorten_middle(name, width)
+
+
 def render_header(columns: Columns) -> Content:
     roots = [_ROOTS] if columns.has_roots else []
     return Content(_GAP.join((_pad("Branch", columns.name), _pad("Change", columns.change), *roots, "Result")))
 
 
 def render_row(branch: ListedBranch, status: RowStatus, columns: Columns) -> Content:
-    name = _pad(shorten_middle(_format_name(branch, columns.prefix), columns.name), columns.name)
+    name = _pad(_shorten_name(_format_name(branch, columns.prefix), columns.name), columns.name)
     cells = [Content.styled(name, "bold"), _render_change(branch.changes, columns)]
     if columns.has_roots:
         cells.append(Content(_pad(f"{branch.changes.roots:,}" if branch.changes.roots else "", len(_ROOTS))))

@@ -250,6 +250,8 @@ class BranchesScreen(BaseScreen):
         if action in {"switch", "copy"} and (result is None or result.base is None):
             return "this branch has not been checked"
         if action == "copy" and result is not None and not result.markdown:
+            if result.left_out.has_modules:
+                return "press v first, because this branch's modules have not been checked"
             return "this branch has no report, because it could not be checked"
         if action == "verify" and result is not None and result.depth is Depth.WHOLE:
             return "the whole check has already run on this branch"

@@ -48,8 +48,8 @@ class LoadedBranches(NamedTuple):
 
 
 class SwitchPlan(NamedTuple):
-    top: Path
-    """The top of the user's working tree."""
+    directory: Path
+    """Where Git must run, in the user's working tree."""
     arguments: tuple[str, ...]
 
 

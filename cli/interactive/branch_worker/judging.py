@@ -87,12 +87,12 @@ class BranchJudge:
         with relocation.enter(), checkout.explain_failures():
             options, runtime = self._setup.configure(relocation)
             options = replace(options, repeated=checkout.point_hints(options.repeated))
-            runtime = replace(runtime, responses=self._responses, hashed_packages=self._hashed_packages)
+            runtime = replace(runtime, responses=self._responses).with_hashed_packages(self._hashed_packages)
             if job.is_full:
                 runtime = replace(runtime, report=_ProgressCounter(on_progress).record)
             else:
                 withheld.has_modules = options.modules.checks_lock
-                options, runtime = options.with_lock_check(LockCheck.OFF), replace(runtime, withholding=withheld)
+                options, runtime = options.with_lock_check(LockCheck.OFF), runtime.with_withholding(withheld)
             result = run_check((), options, runtime, recursive=True, run_step=_run_step)
             return condense_result(checkout.complete(result), checkout, withheld)
 

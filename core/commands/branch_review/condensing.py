@@ -68,9 +68,13 @@ def condense_result(result: RunResult, checkout: BranchCheckout, withheld: Withh
     elif standing is Standing.UNVERIFIED:
         reason = _join(_name_signers(releases), unverified)
     else:
-        reason, note = _join(_name_signers(releases) or _name_pass(summary), *summary.caveats), _name_age(releases)
+        # A narrow row loses its end, so the limits of the pass come first.
+        limits = (*summary.caveats, "new provider" if _has_new_provider(releases, withheld) else "")
+        reason, note = _join(*limits, _name_signers(releases) or _name_pass(summary)), _name_age(releases)
 
     depth = Depth.WHOLE if withheld.is_empty else Depth.METADATA
+    # A withheld package makes the report incomplete, but a module check that did not run leaves no trace there.
+    is_report_too_good = withheld.has_modules and result.exit_code is ExitCode.OK
     return BranchResult(
         standing=standing,
         depth=Depth.NONE if has_outage and standing is not Standing.FAILED else depth,
@@ -78,7 +82,7 @@ def condense_result(result: RunResult, checkout: BranchCheckout, withheld: Withh
         note=note,
         findings=tuple(_convert_findings(result, diagnostics, checkout)),
         left_out=left_out,
-        markdown=checkout.respell(render_markdown(report)),
+        markdown="" if is_report_too_good else checkout.respell(render_markdown(report)),
         base=checkout.base,
         is_behind=checkout.branch.is_behind,
     )
@@ -187,6 +191,10 @@ def _name_signers(releases: Sequence[ReleaseGroup]) -> str:
     if others := [group for group in releases if group.signer_change is not SignerChange.SAME]:
         return describe_signers(_list_entries(others))
     return describe_same_signer(_list_entries(releases)) if releases else ""
+
+
+def _has_new_provider(releases: Sequence[ReleaseGroup], withheld: Withholding) -> bool:
+    return any(provider.address not in withheld.known_providers for _, provider in _list_entries(releases))
 
 
 def _name_age(releases: Sequence[ReleaseGroup]) -> str:

@@ -77,6 +77,7 @@ class BranchResult(Struct, frozen=True, kw_only=True):
     findings: tuple[BranchFinding, ...] = ()
     left_out: LeftOut = LeftOut()
     markdown: str = ""
+    """Empty if there is no report, or if it would pass only because the modules were left out."""
     base: Commit | None = None
     """None if the branch could not be opened."""
     is_behind: bool = False

@@ -3,6 +3,7 @@
 from typing import Final
 
 from lockwarden.core.values.errors import InputError, UnknownRevisionError
+from lockwarden.core.workspace.git.objects import resolve_object_id
 from lockwarden.core.workspace.git.repository import Repository
 
 _HEADS: Final = "refs/heads/"
@@ -20,20 +21,32 @@ def plan_switch(repository: Repository, revision: str, commit: str) -> tuple[str
     status = ("status", "--porcelain", "--untracked-files=no", "--ignore-submodules=dirty")
     if repository.git.check_output(*status, operation="look for uncommitted changes"):
         raise InputError("your checkout has uncommitted changes", hint="commit or stash them, and switch again")
+    # Git only warns of this, and the TUI would cover the warning.
+    unnamed = ("rev-list", "--max-count=1", "--ignore-missing", "HEAD", "--not", "--glob=refs/*", commit, "--")
+    if repository.git.check_output(*unnamed, operation="look for commits without a branch"):
+        raise InputError(
+            "your checkout has commits that are on no branch, and a switch would leave them behind",
+            hint="run `git branch NAME` to keep them, and switch again",
+        )
 
-    name = _get_local_name(branch.ref)
+    name, detach = _get_local_name(branch.ref), (*_SWITCH, "--detach", commit)
     if not name:
-        return (*_SWITCH, "--detach", commit)
+        return detach
     try:
         local = repository.resolve_commit(_HEADS + name)
     except UnknownRevisionError:
-        return (*_SWITCH, "--create", name, branch.ref)
+        return detach if _is_taken(repository, name) else (*_SWITCH, "--create", name, branch.ref)
     if local.id != commit:
         raise InputError(
             f"your local branch {name} is at another commit than the one that was checked",
             hint="update or rename the local branch, and switch again",
         )
     return (*_SWITCH, name)
+
+
+def _is_taken(repository: Repository, name: str) -> bool:
+    """Anyone can push a branch named `origin/main`. A local one of that name would hide the target in every command."""
+    return bool(resolve_object_id(repository.git, name, operation="look for the branch's name"))
 
 
 def _get_local_name(ref: str) -> str:

@@ -40,13 +40,15 @@ def test_a_remotes_branch_gets_a_local_one_which_is_used_again(work: WorkTree) -
     assert switch(work) == "bot/aws"
 
 
-@pytest.mark.parametrize("revision", ["v1", "refs/remotes/origin/-f"])
+@pytest.mark.parametrize("revision", ["v1", "refs/remotes/origin/-f", "refs/remotes/origin/origin/main"])
 def test_what_cannot_be_a_local_branch_is_detached(work: WorkTree, revision: str) -> None:
-    work.git("update-ref", "refs/remotes/origin/-f", REMOTE)
+    work.git("update-ref", "refs/remotes/origin/main", "main")
+    for name in ("-f", "origin/main"):
+        work.git("update-ref", f"refs/remotes/origin/{name}", REMOTE)
     assert switch(work, revision) == ""
 
 
-@pytest.mark.parametrize("obstacle", ["edit", "staged file", "local branch", "moved"])
+@pytest.mark.parametrize("obstacle", ["edit", "staged file", "commit without a branch", "local branch", "moved"])
 def test_a_switch_is_refused(work: WorkTree, obstacle: str) -> None:
     commit = work.repository().resolve_commit(REMOTE).id
     if obstacle == "edit":
@@ -54,10 +56,20 @@ def test_a_switch_is_refused(work: WorkTree, obstacle: str) -> None:
     elif obstacle == "staged file":
         work.write("new.txt", b"")
         work.git("add", "new.txt")
+    elif obstacle == "commit without a branch":
+        work.git("switch", "--detach")
+        work.write("new.txt", b"")
+        work.commit()
     else:
         work.git("update-ref", REMOTE if obstacle == "moved" else "refs/heads/bot/aws", "main")
     with pytest.raises(InputError):
         plan_switch(work.repository(), REMOTE, commit)
+
+
+@pytest.mark.parametrize("start", [("--detach", "main"), ("--orphan", "empty")])
+def test_a_head_without_commits_of_its_own_can_be_left(work: WorkTree, start: tuple[str, str]) -> None:
+    work.git("switch", *start)
+    assert switch(work) == "bot/aws"
 
 
 def test_an_ignored_file_is_not_overwritten(work: WorkTree) -> None:

@@ -1,5 +1,6 @@
 """What the list of branches checks unasked, what it checks on request, and its keys that run Git."""
 
+import shutil
 import threading
 from pathlib import Path
 
@@ -7,7 +8,7 @@ import pytest
 from end_to_end.support.modules.module_checks import HEADER as MODULE_LOCK_HEADER
 from end_to_end.support.repositories.bot_branches import push_branch, start_team
 from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, PLANTED_ZH, REMOTE_MODULE
-from end_to_end.support.repositories.rule_changes import POLICY, render_ban
+from end_to_end.support.repositories.rule_changes import POLICY, Team, render_ban
 from end_to_end.support.tui.branch_list import get_results, play, select_row, wait_for_results
 from servers.https import make_world_handler
 
@@ -173,8 +174,12 @@ def test_cached_packages_give_no_tick_while_the_module_lock_or_a_new_mirror_is_u
 
         team.merge({MODULE_LOCK: MODULE_LOCK_HEADER})
         await driver.until_shown("1 unverified", "modules not checked")
+        await driver.press("y")
+        await driver.until_shown("press v first")
+        assert driver.app.clipboard == ""
         await driver.press("v")
         await driver.until_shown("1 passed")
+        assert "Passed" in get_results(driver)["origin/honest"].markdown
         await driver.press("q")
 
     with play(scenario):
@@ -241,3 +246,71 @@ def test_fetch_finds_a_branch_and_switch_opens_its_writable_review_without_hooks
         team.run(*arguments, expected=1)
     assert team.git("branch", "--show-current").strip() == "planted"
     assert not marker.exists()
+
+
+@pytest.mark.parametrize("is_started_there", [True, False])
+def test_the_session_survives_a_switch_to_a_branch_without_its_root(team, is_started_there):
+    team.lock("later", "old")
+    team.merge()
+    root = team.project.directory / "later"
+
+    async def in_list(driver):
+        await driver.press("P")
+        await wait_for_results(driver)
+        await driver.press("s")
+        await driver.reach(ConfirmScreen)
+        await driver.press("y")
+        await driver.until(lambda: driver.app.return_code is not None)
+
+    async def in_checkout(driver):
+        assert team.git("branch", "--show-current").strip() == "honest"
+        await driver.press("P", "r")
+        await driver.until_shown("1 passed")
+        await driver.press("q")
+
+    with play(in_list, in_checkout):
+        if is_started_there:
+            team.project.lockwarden.run(folder=root, expected=0)
+        else:
+            team.run("later")
+    assert root.exists() is is_started_there
+
+
+def test_a_mirror_beside_an_evidence_bundle_serves_no_package_unasked(team, tmp_path):
+    project, bundle = team.project, str(tmp_path / "bundle.zip")
+    project.publish("old", "new", mirrored=("old", "new"))
+    team.git("switch", "--detach", "origin/honest")
+    team.run("bundle", "--output", bundle)
+    team.git("switch", "main")
+
+    async def scenario(driver):
+        downloads = project.list_downloads()
+        await driver.press("P")
+        await wait_for_results(driver)
+        assert project.list_downloads() == downloads
+        await driver.press("v")
+        await wait_for_results(driver)
+        assert project.list_downloads() != downloads
+        await driver.press("q")
+
+    with play(scenario):
+        team.run("--evidence", bundle, "--source", MIRROR_URL, "--no-cache")
+
+
+def test_the_tick_of_a_provider_that_the_target_lacks_starts_with_that(project):
+    project.publish("old")
+    team = Team.create(project, dev="old")
+    shutil.rmtree(project.directory / "dev")
+    team.merge({"empty/.terraform.lock.hcl": ""})
+    team.git("branch", "-M", "main")
+    push_branch(team, "added", lambda team: team.lock("dev", "old"))
+
+    async def scenario(driver):
+        await driver.press("P")
+        assert await wait_for_results(driver) == {"origin/added": Standing.INCOMPLETE}
+        await driver.press("v")
+        await driver.until_shown("✓ new provider")
+        await driver.press("q")
+
+    with play(scenario):
+        team.run(expected=None)
