@@ -1,8 +1,7 @@
 """Describe the results of a check for `weigh_rules`, and build the result that it has chosen."""
 
 import os
-from collections.abc import Container, Iterable, Sequence
-from itertools import filterfalse
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 from msgspec.structs import replace
@@ -10,7 +9,6 @@ from msgspec.structs import replace
 from lockwarden.core.reports.model.result import ChosenBase, FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.context import ReviewContext
-from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rule_comparison import Effect
 from lockwarden.core.review.runs.weighing import Answer, ChangeFacts, CheckoutFacts
 from lockwarden.core.values import ProblemCode, Severity
@@ -31,14 +29,19 @@ def describe_change(result: RunResult, base: AutomaticBase, *, changed_only: boo
 
 
 def describe_checkout(result: RunResult, change: RunResult) -> CheckoutFacts:
-    failing = {file.path for file in _list_failing(change)}
-    return CheckoutFacts(passes=_excuse_withheld_names(result, failing).exit_code is ExitCode.OK)
+    from lockwarden.core.commands.check.withheld_sources import may_pass_with_all_sources
+
+    if result.exit_code is ExitCode.OK:
+        return CheckoutFacts(passes=True)
+    return CheckoutFacts(passes=False, lacks_source=may_pass_with_all_sources(result, change))
 
 
 def build_result(answer: Answer, change: RunResult, checkout: RunResult | None, base: AutomaticBase) -> RunResult:
     chosen = ChosenBase(revision=base.revision, name=base.name, is_target=base.kind is BaseKind.TARGET)
     if checkout is None or answer is Answer.CHANGE:
         return replace(change, chosen_base=chosen)
+    if answer is Answer.UNDECIDED:
+        return replace(change, chosen_base=replace(chosen, undecided_roots=len(_list_failing(change))))
     if answer is Answer.CHECKOUT:
         chosen = replace(chosen, fails_only_without_it=True, unqueried_roots=_count_unqueried(checkout.files))
         return replace(checkout, chosen_base=chosen)
@@ -87,26 +90,6 @@ def _breaks_own_rules(result: RunResult) -> bool:
     outcomes = () if result.rules is None else result.rules.outcomes
     rejections = {Effect.WILL_FAIL, Effect.WILL_BE_INCOMPLETE}
     return any(outcome.path in edited and outcome.effect in rejections for outcome in outcomes)
-
-
-def _excuse_withheld_names(state: RunResult, failing: Container[str]) -> RunResult:
-    """A change that removes an in-house declaration, or is behind one, must be able to pass.
-
-    The base's rules have verified such entries, except in the `failing` files.
-    The comparison of the rules warns about the roots that it could not check under the new ones.
-    """
-
-    def is_excused(provider: ProviderReview) -> bool:
-        is_withheld = any(problem.code is ProblemCode.NAME_WITHHELD for problem in provider.problems)
-        return is_withheld and provider.exit_code is ExitCode.INCOMPLETE
-
-    def excuse(file: FileResult) -> FileResult:
-        if file.review is None or file.path in failing:
-            return file
-        providers = tuple(filterfalse(is_excused, file.review.providers))
-        return replace(file, review=replace(file.review, providers=providers))
-
-    return replace(state, files=tuple(map(excuse, state.files)))
 
 
 def _may_hide_problems(result: RunResult, base: AutomaticBase) -> bool:

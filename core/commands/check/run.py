@@ -85,12 +85,13 @@ def weigh_change(change: RunResult, plan: CheckPlan, run: CheckRun) -> RunResult
     # 1. Evaluate the checkout under its own rules, if that can change the answer. It gets the base's sources.
     checkout, checkout_facts = None, None
     if needs_checkout(change_facts) and plan.has_checkout:
-        from lockwarden.core.commands.check.new_mirrors import skip_entries_of_new_mirrors
+        from lockwarden.core.commands.check.withheld_sources import adopt_withheld_names, skip_entries_of_new_mirrors
 
         checkout = skip_entries_of_new_mirrors(evaluate(plan.for_checkout(), run), change)
+        checkout = adopt_withheld_names(checkout, change)
         checkout_facts = base_results.describe_checkout(checkout, change)
 
-    # 2. Before a failing root is excused, evaluate only what the change affects.
+    # 2. Before a failing root is excused, or `--affected-only` is advised, evaluate only what the change affects.
     affected = None
     if needs_affected(change_facts, checkout_facts):
         affected = evaluate(plan.for_affected_roots(), run).exit_code

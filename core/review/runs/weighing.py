@@ -26,7 +26,9 @@ class ChangeFacts(Struct, frozen=True, kw_only=True):
 
 class CheckoutFacts(Struct, frozen=True, kw_only=True):
     passes: bool
-    """A provider that only the base declares as in-house is left out, if the base's rules pass its lock file."""
+    """A provider that only the base declares as in-house passes if it does so under the base's rules."""
+    lacks_source: bool = False
+    """Whether it fails only entries that a source might confirm which the check must not query."""
 
 
 class Answer(Enum):
@@ -35,6 +37,8 @@ class Answer(Enum):
     BOTH_PASS = auto()
     EXCUSED = auto()
     """The change's result, in which each failing root has its result under the checkout's rules instead."""
+    UNDECIDED = auto()
+    """The change's result, with the advice to check only the roots that it affects."""
 
 
 def needs_checkout(change: ChangeFacts) -> bool:
@@ -44,7 +48,8 @@ def needs_checkout(change: ChangeFacts) -> bool:
 
 
 def needs_affected(change: ChangeFacts, checkout: CheckoutFacts | None) -> bool:
-    return change.fails_only_what_is_unchanged and checkout is not None and checkout.passes
+    may_pass = checkout is not None and (checkout.passes or checkout.lacks_source)
+    return change.fails_only_what_is_unchanged and may_pass
 
 
 def weigh_rules(change: ChangeFacts, checkout: CheckoutFacts | None, affected: ExitCode | None) -> Answer:
@@ -57,6 +62,9 @@ def weigh_rules(change: ChangeFacts, checkout: CheckoutFacts | None, affected: E
     if change.fails_only_what_is_unchanged:
         if checkout.passes and affected is ExitCode.OK:
             return Answer.EXCUSED
+        # Without that source, an honest repair looks like a planted hash.
+        if checkout.lacks_source and affected is ExitCode.OK:
+            return Answer.UNDECIDED
         return Answer.CHANGE
 
     # 3. What passes under the base's rules must also pass under its own, which apply after the merge.

@@ -1,6 +1,7 @@
 """A plain `check`, the API, the TUI, a pull request's job, its hook and its bundle give the same verdict."""
 
 from collections.abc import Callable
+from pathlib import Path
 from typing import NamedTuple
 from unittest.mock import patch
 
@@ -149,8 +150,6 @@ class Situation(NamedTuple):
     needs_checkout: bool = False
     """Whether the checkout's rules decide. A named base never asks them, so the recipe may differ."""
     warning: str = ""
-    other_codes: tuple[tuple[str, set[str]], ...] = ()
-    """The ways in whose errors and warnings differ from those of `check` on purpose."""
 
 
 SITUATIONS = {
@@ -167,16 +166,9 @@ SITUATIONS = {
         lambda team: team.project.write({"envs/test/main.tf": require_widget("1.1.0")}),
         base=lambda _: {POLICY: render_ban("1.1.0")},
         warning="denial-unchecked",
-        other_codes=(("hook", set()),),  # It searches no directory.
     ),
     "repaired policy": Situation(write_policy("# No ban\n"), base=ban_locked_release, needs_checkout=True),
-    "own ban": Situation(
-        write_policy(render_ban("1.0.0")),
-        "version-denied",
-        needs_checkout=True,
-        # The TUI's roots keep their comparison with the base, and the policy's row names those that fail.
-        other_codes=(("hook", {"roots-will-fail", "version-denied"}), ("TUI", {"roots-will-fail"})),
-    ),
+    "own ban": Situation(write_policy(render_ban("1.0.0")), "version-denied", needs_checkout=True),
 }
 
 
@@ -200,7 +192,40 @@ def test_every_way_to_check_gives_the_same_verdict(project, situation):
     # A text report folds these hashes into the finding about their key.
     folded = {"unexplained"} if situation.code == "key-changed" else set()
     others |= {"API": select_codes(from_api.findings) - folded, "TUI": list_tui_codes(team) - folded}
-    assert others == dict.fromkeys(others, codes) | dict(situation.other_codes)
+    assert others == dict.fromkeys(others, codes)
+
+
+def test_row_of_the_policy_has_the_error_that_its_own_rules_cause(project):
+    team = start_branch(project)
+    project.write({POLICY: render_ban("1.0.0")})
+    project.commit()
+    rows = []
+
+    def run_app(options):
+        rows.append(OverviewBuilder().build(audit_in_tui_state(build_app(options).setup)).roots[Path(POLICY)])
+        return 0
+
+    with patch.multiple("lockwarden.cli.interactive.review", is_interactive=lambda: True, run_app=run_app):
+        team.run()
+    assert [concern.code for concern in rows[0].concerns] == ["version-denied"]
+
+
+def test_commit_hook_queries_a_possible_root_only_for_new_requirements(project):
+    """Unlike `check`, the hook needs no network for a commit that edits only resources."""
+    team = start_branch(project, lambda _: {POLICY: render_ban("1.1.0")})
+    project.write({"envs/test/main.tf": require_widget("1.1.0"), "NOTES.md": "An edit"})
+
+    def commit(name):
+        team.git("add", name)
+        before = len(project.server.journal.requests)
+        codes = list_codes(team.run_hook("--no-cache").out)
+        team.git("commit", "-m", name)
+        return codes, len(project.server.journal.requests) > before
+
+    assert commit("NOTES.md") == ([], False)
+    assert commit("envs/test/main.tf") == (["denial-unchecked"], True)
+    project.write({"envs/test/outputs.tf": 'output "a" {\n  value = 1\n}\n'})
+    assert commit("envs/test/outputs.tf") == ([], False)
 
 
 class TestChoiceOfBase:

@@ -3,10 +3,17 @@
 import asyncio
 
 import pytest
-from builders.versioned_releases import LOCK_FILE
+from builders.versioned_releases import LOCK_FILE, render_configuration, render_header
 from end_to_end.support.mirrors.own_builds import OWN
-from end_to_end.support.repositories.fix_project import MIRROR_URL, drop_zh, list_codes
-from end_to_end.support.repositories.rule_changes import MAIN, POLICY, Team, render_ban
+from end_to_end.support.repositories.fix_project import (
+    ADDRESS,
+    MIRROR_URL,
+    drop_zh,
+    list_codes,
+    render_rule,
+    require_widget,
+)
+from end_to_end.support.repositories.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 from end_to_end.support.repositories.trust_setups import IN_HOUSE, MIRROR, TRUSTED_MIRROR
 from end_to_end.support.tui.tui_state import tui_without_screen
 
@@ -14,6 +21,7 @@ from lockwarden.cli.shared.early_findings import EarlyFindings
 from lockwarden.core.audit.batch import audit_files
 
 JOB = {"CI": "true", "GITHUB_BASE_REF": "main"}
+STEP = "`--affected-only`"
 UNUSED_BAN = render_ban("0.9.0")
 
 
@@ -108,7 +116,26 @@ class TestRepairByANewMirror:
     def test_hides_no_denied_release(self, project):
         team = start_branch(project, self.DEAD, OWN)
         commit(team, {POLICY: self.WORKING + render_ban("1.0.0")})
-        assert run_job(team, expected=None)[0].code in {1, 3}
+        assert STEP not in run_job(team, expected=3)[0].out
+
+    def test_hides_no_denied_key(self, project):
+        denial = render_rule("deny", f'signing_key = "{Team(project).fingerprint("old")}"', 'reason = "Leaked"')
+        team = start_branch(project, denial)
+        commit(team, {POLICY: denial + self.WORKING})
+        assert STEP not in run_job(team, expected=3)[0].out
+
+    def test_declaration_hides_no_pin_that_the_target_breaks(self, project):
+        team = start_branch(project, Team(project).render_pins("new, other key"))
+        commit(team, {POLICY: self.WORKING})
+        run_job(team, expected=3)
+
+    def test_excuses_no_rule_that_needs_no_mirror(self, project):
+        team = start_branch(project, UNUSED_BAN)
+        min_age = render_rule("require", "min_age_days = 7")
+        commit(team, {POLICY: min_age})
+        without_mirror = run_job(team, expected=None)[0].code
+        commit(team, {POLICY: min_age + MIRROR})
+        assert (without_mirror, run_job(team, expected=None)[0].code) == (3, 3)
 
     def test_excuses_no_registry_that_was_not_queried(self, project):
         team = start_branch(project, UNUSED_BAN)
@@ -118,7 +145,13 @@ class TestRepairByANewMirror:
     def test_excuses_no_hash_that_the_registry_rejects(self, project):
         team = start_branch(project, UNUSED_BAN, OWN)
         commit(team, {POLICY: MIRROR + TRUSTED_MIRROR})
-        run_job(team, expected=1)
+        assert STEP in run_job(team, expected=1)[0].out
+        assert "mirror" not in run_job(team, STEP.strip("`"), expected=0)[1]
+
+    def test_advises_no_option_that_would_fail_too(self, project):
+        team = start_branch(project, UNUSED_BAN, OWN)
+        commit(team, {POLICY: MIRROR + TRUSTED_MIRROR, "dev/main.tf": require_widget("1.1.0") + BACKEND})
+        assert STEP not in run_job(team, expected=1)[0].out
 
 
 class TestNameThatTheTargetHasDeclaredSince:
@@ -150,7 +183,24 @@ class TestNameThatTheTargetHasDeclaredSince:
     def test_excuses_no_root_that_the_target_denies(self, project):
         new = IN_HOUSE + TRUSTED_MIRROR + render_ban("1.0.0")
         team = self.fall_behind(project, {"NOTES.md": "An edit"}, new=new)
-        assert "version-denied" in list_codes(run_job(team, expected=1)[0].out)
+        result = run_job(team, expected=1)[0]
+        assert ("version-denied" in list_codes(result.out), STEP in result.out) == (True, True)
+        assert "registry" not in run_job(team, STEP.strip("`"), expected=0)[1]
+
+    def test_excuses_a_root_in_which_the_target_denies_another_provider(self, project):
+        policy = MIRROR.replace("*/*/*", ADDRESS) + TRUSTED_MIRROR
+        team = start_branch(project, policy, OWN)
+        project.publish("old gadget", mirrored=[OWN])
+        gadget = project.render("old gadget").removeprefix(render_header())
+        configuration = render_configuration({"acme/widget": "", "acme/gadget": ""}) + BACKEND
+        team.merge({f"dev/{LOCK_FILE}": project.read_lock("dev") + gadget, "dev/main.tf": configuration})
+        commit(team, {"NOTES.md": "An edit"})
+        team.git("checkout", "--detach", MAIN)
+        team.merge({POLICY: IN_HOUSE + TRUSTED_MIRROR + render_ban("1.0.0").replace("widget", "gadget")})
+        team.git("checkout", "change")
+
+        result, hosts = run_job(team, expected=0)
+        assert ("only under the checked-out rules" in result.out, hosts) == (True, {"mirror"})
 
 
 @pytest.mark.parametrize(("files", "expected"), [({POLICY: UNUSED_BAN}, 0), ({"NOTES.md": "An edit"}, 1)])
