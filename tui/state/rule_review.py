@@ -63,7 +63,7 @@ def _fail_under_own_rules(files: Files, weighed: RunResult) -> Files:
     edits = () if files.rules is None else files.rules.edits
     path = next((Path(edit.path) for edit in edits if edit.has_effect), None)
     errors = tuple(_iter_errors(weighed))
-    if path not in files.sessions or not errors:
+    if path is None or path not in files.sessions or not errors:
         return files
     session = files.sessions[path]
     others = (problem for problem in session.rule_problems if problem.code is not ProblemCode.ROOTS_WILL_FAIL)

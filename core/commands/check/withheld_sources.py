@@ -125,7 +125,7 @@ def _has_problem(provider: ProviderReview, code: ProblemCode) -> bool:
 
 
 def _fails(answer: SourceResult) -> bool:
-    return any(map(_is_missed, (answer, *answer.packages)))
+    return _is_missed(answer) or any(map(_is_missed, answer.packages))
 
 
 def _is_missed(part: SourceResult | PackageFacts) -> bool:
