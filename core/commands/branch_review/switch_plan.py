@@ -2,8 +2,8 @@
 
 from typing import Final
 
+from lockwarden.core.commands.branch_review.switching import is_name_taken
 from lockwarden.core.values.errors import InputError, UnknownRevisionError
-from lockwarden.core.workspace.git.objects import resolve_object_id
 from lockwarden.core.workspace.git.repository import Repository
 
 _HEADS: Final = "refs/heads/"
@@ -35,18 +35,13 @@ def plan_switch(repository: Repository, revision: str, commit: str) -> tuple[str
     try:
         local = repository.resolve_commit(_HEADS + name)
     except UnknownRevisionError:
-        return detach if _is_taken(repository, name) else (*_SWITCH, "--create", name, branch.ref)
+        return detach if is_name_taken(repository, name) else (*_SWITCH, "--create", name, branch.ref)
     if local.id != commit:
         raise InputError(
             f"your local branch {name} is at another commit than the one that was checked",
             hint="update or rename the local branch, and switch again",
         )
     return (*_SWITCH, name)
-
-
-def _is_taken(repository: Repository, name: str) -> bool:
-    """Anyone can push a branch named `origin/main`. A local one of that name would hide the target in every command."""
-    return bool(resolve_object_id(repository.git, name, operation="look for the branch's name"))
 
 
 def _get_local_name(ref: str) -> str:

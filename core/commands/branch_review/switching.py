@@ -9,6 +9,7 @@ from lockwarden.core.commands.branch_review.selection import HEADS, REMOTES, lis
 from lockwarden.core.values.errors import UnknownRevisionError
 from lockwarden.core.values.text.shell_words import quote_word
 from lockwarden.core.workspace.git.model import Commit
+from lockwarden.core.workspace.git.objects import resolve_object_id
 from lockwarden.core.workspace.git.repository import Repository
 
 _OPERATION: Final = "find the hooks"
@@ -72,7 +73,13 @@ def find_switch_name(repository: Repository, branch: Commit) -> str:
         return name if repository.resolve_commit(HEADS + name).id == branch.id else ""
     except UnknownRevisionError:
         # Git creates the local branch only if a single remote has one of that name.
-        return name if list_remote_copies(repository.git, name) == [branch.ref] else ""
+        is_only_copy = list_remote_copies(repository.git, name) == [branch.ref]
+        return name if is_only_copy and not is_name_taken(repository, name) else ""
+
+
+def is_name_taken(repository: Repository, name: str) -> bool:
+    """Anyone can push a branch named `origin/main`. A local one of that name would hide the target in every command."""
+    return bool(resolve_object_id(repository.git, name, operation="look for the branch's name"))
 
 
 def _may_hooks_run_branch(repository: Repository) -> bool:

@@ -1,9 +1,12 @@
 """When the TUI may check a branch out, and that its command destroys nothing."""
 
+import shlex
+
 import pytest
 from contract.git.repositories import LOCK, WorkTree
 
 from lockwarden.core.commands.branch_review.switch_plan import plan_switch
+from lockwarden.core.commands.branch_review.switching import SwitchCommands
 from lockwarden.core.values.errors import InputError
 
 REMOTE = "refs/remotes/origin/bot/aws"
@@ -46,6 +49,18 @@ def test_what_cannot_be_a_local_branch_is_detached(work: WorkTree, revision: str
     for name in ("-f", "origin/main"):
         work.git("update-ref", f"refs/remotes/origin/{name}", REMOTE)
     assert switch(work, revision) == ""
+
+
+@pytest.mark.parametrize(("name", "local"), [("origin/main", ""), ("v1", ""), ("bot/aws", "bot/aws")])
+def test_the_command_in_hints_hides_no_other_name(work: WorkTree, name: str, local: str) -> None:
+    work.git("remote", "add", "origin", str(work.folder))
+    work.git("update-ref", "refs/remotes/origin/main", "main")
+    work.git("update-ref", f"refs/remotes/origin/{name}", REMOTE)
+    repository = work.repository()
+    branch = repository.resolve_commit(f"refs/remotes/origin/{name}")
+    work.git(*shlex.split(SwitchCommands(repository).format_switch(branch))[1:])
+    assert work.git("rev-parse", "HEAD").strip() == branch.id
+    assert work.git("branch", "--show-current").strip() == local
 
 
 @pytest.mark.parametrize("obstacle", ["edit", "staged file", "commit without a branch", "local branch", "moved"])
