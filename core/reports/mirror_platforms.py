@@ -76,4 +76,5 @@ def _group_by_release(entries: Iterable[tuple[LockedProvider, str]]) -> tuple[Lo
 def list_unlocked_paths(run: RunResult) -> tuple[str, ...]:
     """Return a path for each root that needs providers which no readable lock file has, whatever the platform."""
     incomplete = (file for file in run.files if file.review is None or lacks_requirement(file.review))
-    return tuple(file.path for file in (*incomplete, *run.unlocked_roots))
+    unlocked = (root for root in run.unlocked_roots if not root.needs_no_lock_file)
+    return tuple(file.path for file in (*incomplete, *unlocked))

@@ -72,9 +72,11 @@ class CommittedConfigurations:
         with self._stop_on_failure():
             # Git ignores no committed file.
             found = iter_unlocked_roots([_TOP], map(Path, lock_paths), self._checker.model, lambda _: {})
-            for root in (root for root in found if root.is_certain):
+            for root in (root for root in found if root.is_always_checked):
                 context = contexts.load(str(root.file.with_name(LOCK_FILE_NAME)))
                 result = report_unlocked_root(root, context.policy, self._checker.model)
+                if root.is_shared and not result.problems:
+                    continue
                 # A policy that cannot be read may require the lock file.
                 unreadable = (item for item in context.problems if item.code is ProblemCode.BASE_STANDARDS_UNREADABLE)
                 results.append(replace(result, problems=(*result.problems, *unreadable)))

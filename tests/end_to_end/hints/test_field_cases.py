@@ -164,6 +164,48 @@ def test_directory_that_a_root_links_to_is_no_root(two_roots: Team) -> None:
     assert not (two_roots.project.directory / "shared" / LOCK_FILE).exists()
 
 
+@pytest.mark.parametrize("denied", ["1.1.0", "< 1.0.0"], ids=["newest", "not selected today"])
+def test_new_denial_reaches_a_directory_that_a_root_links_to(two_roots: Team, denied: str) -> None:
+    two_roots.project.write({"dev/main.tf": BACKEND})
+    share_providers(two_roots, "dev")
+    two_roots.merge()
+    assert "shared" not in two_roots.run("check").out + two_roots.run("organisation", ".").out
+
+    two_roots.project.write({POLICY: render_ban(denied)})
+    assert list_codes(two_roots.run("check").out) == ["denial-unchecked"]
+    assert list_codes(two_roots.review().out) == ["denial-unchecked"]
+    two_roots.merge()
+    assert list_codes(two_roots.run("check").out) == ["denial-unchecked"]
+    output = two_roots.run("organisation", ".").out
+    assert "denial-unchecked" in output
+    assert not any(text in output for text in ("lock-file-missing", "root without a lock file"))
+
+    two_roots.project.write({"shared/providers.tf": require_widget("1.0.0") + PROVIDER_BLOCK})
+    two_roots.run("fix")
+    assert list_codes(two_roots.run("check").out) == []
+
+
+def test_mirror_is_complete_without_a_directory_that_a_root_links_to(two_roots: Team, tmp_path) -> None:
+    two_roots.project.write({"dev/main.tf": BACKEND})
+    share_providers(two_roots, "dev")
+    two_roots.merge({POLICY: render_ban("1.1.0")})
+    output = two_roots.run("fill-mirror", "--output", str(tmp_path / "mirror"), "--platform", LINUX).out
+    assert "denial-unchecked" in output
+    assert "Missing for" not in output
+
+
+def test_denied_provider_fails_the_root_and_warns_in_the_directory_that_it_links_to(two_roots: Team) -> None:
+    two_roots.project.write({"dev/main.tf": BACKEND})
+    share_providers(two_roots, "dev")
+    two_roots.merge({POLICY: render_ban(">= 0.0.0")})
+    assert set(list_codes(two_roots.run("check", expected=1).out)) == {"version-denied", "denial-unchecked"}
+
+    two_roots.merge({POLICY: render_rule("require", 'namespaces = ["other"]')})
+    output = two_roots.run("check", expected=1).out
+    assert set(list_codes(output)) == {"namespace-not-allowed"}
+    assert "shared/" not in output
+
+
 @pytest.mark.parametrize(
     ("linker", "files", "unlocked"),
     [

@@ -75,12 +75,13 @@ def format_status_counts(tables: OrganisationTables) -> str:
 
 
 def format_repository_counts(row: RepositoryRow) -> Iterator[str]:
+    unlocked = sum(not root.needs_no_lock_file for root in row.repository.unlocked_roots)
     for number, singular, plural in (
         (row.disowned, "disowned hash", "disowned hashes"),
         (row.unexplained, "unexplained hash", "unexplained hashes"),
         (row.errors, "other error", "other errors"),
         (row.unchecked, "unchecked hash", "unchecked hashes"),
-        (len(row.repository.unlocked_roots), "root without a lock file", "roots without a lock file"),
+        (unlocked, "root without a lock file", "roots without a lock file"),
         (row.partly_read, "partly read root", "partly read roots"),
         (row.unsigned, "unsigned provider block", "unsigned provider blocks"),
         (row.drifting, "provider block with drift", "provider blocks with drift"),
