@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 from typing import Final, NamedTuple
 
 from lockwarden.core.reports.model.hash_results import HashResult
-from lockwarden.core.reports.model.provenance import Answer, LockedIn, OtherFinding, Provenance, SigningKey, Status
+from lockwarden.core.reports.model.provenance import Answer, LockedIn, Provenance, SigningKey, Status
 from lockwarden.core.reports.model.release_groups import format_root
 from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions, complete_commands
 from lockwarden.core.review.model.hash_commits import HashCommit
@@ -85,7 +85,7 @@ def list_rows(answer: Answer) -> Iterator[Row]:
     yield from _label("Signer", provenance.other_signers)
     yield from _label("Cause", provenance.causes[:_MAX_ROWS])
     yield from (Row(HELP, hint) for hint in provenance.hints)
-    yield from _label("Also", list(_describe_findings(provenance.findings)))
+    yield from _label("Also", list(_describe_findings(provenance)))
 
 
 def _label(label: str, texts: Sequence[str]) -> Iterator[Row]:
@@ -166,13 +166,14 @@ def _describe_key(key: SigningKey) -> Iterator[str]:
         yield f'"{comment.reason}" ({", ".join(filter(None, (comment.author, str(comment.pinned_on))))})'
 
 
-def _describe_findings(findings: Sequence[OtherFinding]) -> Iterator[str]:
+def _describe_findings(provenance: Provenance) -> Iterator[str]:
     """An outage or a new key gives every hash of the release the same finding."""
     groups: defaultdict[tuple[Severity, ProblemCode, bool], list[str]] = defaultdict(list)
-    for finding in findings:
+    for finding in provenance.findings:
         groups[finding.severity, finding.code, finding.is_about_hash].append(finding.message)
     for (severity, code, is_about_hash), messages in groups.items():
-        if is_about_hash and len(messages) >= _MAX_ROWS:
-            yield f"{severity}[{code}]: {len(messages):,} other hashes of this release"
+        # Beside a failing hash, the messages of its neighbours would mostly repeat its cause.
+        if is_about_hash and (provenance.status is Status.FAILED or len(messages) >= _MAX_ROWS):
+            yield f"{severity}[{code}]: {format_count(len(messages), 'other hash', 'other hashes')} of this release"
         else:
             yield from (f"{severity}[{code}]: {message}" for message in dict.fromkeys(messages))

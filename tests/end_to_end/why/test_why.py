@@ -101,6 +101,17 @@ def test_other_findings_of_the_release_count_and_those_of_other_providers_do_not
     assert [finding["code"] for finding in denied["findings"]] == ["provider-denied"]
 
 
+def test_failing_hash_has_its_cause_once_and_counts_its_neighbours(repository: LiveRepository) -> None:
+    project, planted = repository.project, [f"zh:{digit * 64}" for digit in "def"]
+    repository.lock("billing", "old", PLANTED_H1, *planted)
+    output = run_why(project, planted[0], expected=1).out
+    assert output.count("not among the") == 1
+    assert "error[disowned]: 2 other hashes" in output
+    assert "error[unexplained]: 1 other hash " in output
+    # Beside a confirmed hash, nothing else says what is wrong.
+    assert PLANTED_H1 in run_why(project, find_h1(project), "billing", expected=1).out
+
+
 def test_key_that_the_policy_does_not_pin_is_not_called_pinned(repository: LiveRepository) -> None:
     repository.lock("billing", "new, other key")
     (answer,) = ask(repository.project, find_h1(repository.project, "new, other key"), expected=1)
