@@ -72,7 +72,8 @@ async def add_outcomes(
     # 3. Compare them.
     summarizer = EntrySummarizer()
     outcomes = []
-    for path in sorted({*after, *unqueried}):
+    roots = (path for path, file in after.items() if not file.needs_no_lock_file)
+    for path in sorted({*roots, *unqueried}):
         if not reach.governs(Path(path).parent):
             continue
         old_code = ExitCode.UNUSABLE_INPUT

@@ -173,7 +173,12 @@ def test_new_denial_reaches_a_directory_that_a_root_links_to(two_roots: Team, de
 
     two_roots.project.write({POLICY: render_ban(denied)})
     assert list_codes(two_roots.run("check").out) == ["denial-unchecked"]
-    assert list_codes(two_roots.review().out) == ["denial-unchecked"]
+    output = two_roots.review().out
+    assert list_codes(output) == ["denial-unchecked"]
+    assert "fails today" not in output
+    assert "2 of 2" in output
+    two_roots.git("add", "--all")
+    assert list_codes(two_roots.run_hook(expected=0).out) == ["denial-unchecked"]
     two_roots.merge()
     assert list_codes(two_roots.run("check").out) == ["denial-unchecked"]
     output = two_roots.run("organisation", ".").out
