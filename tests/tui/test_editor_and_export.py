@@ -192,7 +192,11 @@ def test_url_opens_in_browser_or_falls_back_to_clipboard() -> None:
         await d.until(lambda: d.app.clipboard == programs.opened[0])
         await d.settle()
         assert "copy the URL instead: https://" in d.prose
-        await d.press("enter", "pagedown")
+        await d.press("enter")
+        # The evidence follows the summary.
+        for _ in range(5):
+            if not any(style.link for style in d.styles("https://")):
+                await d.press("pagedown")
         links = {(style.link or "").partition("/widget")[0] for style in d.styles("https://")}
         assert any(link.startswith("https://") for link in links)
         for style in d.styles("https://"):

@@ -105,7 +105,7 @@ async def check_accept_skips_findings(d: Driver) -> None:
     assert set(decided.values()) == {Decision.ADD}
     assert {key.address for key in decided} == {str(NULL.address)}
     assert d.decided(SUSPECT) is None
-    assert "2 findings to review individually" in d.text
+    assert "2 findings to review individually" in d.prose
     await d.press("z")
     await d.select(NULL.address)
     await d.press("a")

@@ -141,7 +141,7 @@ def explain_unapproved(
     # Without the signed checksums, the publisher may still have signed the package.
     verdict = f"No verified signature or approval covers {subject}"
     if all(describe_unsigned_package(provider, row) for row in rows):
-        verdict = f"No publisher signature or approval covers {subject}"
+        verdict = f"No signature or approval covers {subject}"
     return f"{verdict}. Lockwarden computed {pronoun} from the {packages} on {' and '.join(sorted(set(mirrors)))}."
 
 

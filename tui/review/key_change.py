@@ -123,7 +123,7 @@ class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
         with VerticalScroll():
             yield ProseView()
             yield self._fields
-            yield Static("Press enter to go on.", id="next-step")
+            yield Static("Press enter to go on.", id="next-step", markup=False)
         yield KeyFooter()
 
     def on_mount(self) -> None:

@@ -8,7 +8,7 @@ from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.repairs.repair_rules import find_suspect_hashes, was_published
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.values.hashes import ZH, Hash
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.remedies import LockAgain
 
 
@@ -27,19 +27,18 @@ def suggest_locking_again(provider: ProviderReview, context: ReviewContext) -> s
     if any(row.observations for row in provider.rows if row.hash in suspects):
         return ""
 
-    # 3. One root must vouch for every platform. The bad hash could be that of any platform that it lacks.
+    # 3. A root that had this release is no new root. Its other hashes may be older than the base's.
+    earlier = (side.get_entry(entry.address) for side in context.sides)
+    if any(old is not None and old.version == entry.version for old in earlier):
+        return ""
+
+    # 4. One root must vouch for every platform. The bad hash could be that of any platform that it lacks.
     evidence = Evidence(audit)
-    intact: dict[frozenset[Hash], str] = {}
+    intact: list[str] = []
     for hashes, paths in base_locks.iter_entries(entry.address, entry.version):
         checksums = [hash_ for hash_ in hashes if hash_.scheme == ZH]
         platforms = {platform for hash_ in checksums for platform in evidence.get_platforms(hash_)}
         # The user may copy these hashes, so a bad one among them must not spread.
         if audit.origin.platforms <= platforms and all(map(evidence.confirms, checksums)):
-            intact.setdefault(hashes, min(paths))
-    if not intact:
-        return ""
-
-    # 4. The root's own earlier entry has the platforms that this root needs.
-    earlier = (side.get_entry(entry.address) for side in context.sides)
-    own = (intact[old.hash_set] for old in earlier if old is not None and old.hash_set in intact)
-    return LockAgain(next(own, min(intact.values()))).offer()
+            intact += paths
+    return LockAgain(min(intact)).offer() if intact else ""

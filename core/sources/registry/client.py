@@ -435,11 +435,13 @@ def _make_status_error(document: HttpDocument, stage: Stage) -> SourceError:
     hint = "check whether a proxy or firewall is intercepting the request, or contact the registry's administrator"
     host = get_url_host(parse_http_url(document.url))
     if stage in {Stage.SUMS, Stage.SIGNATURE}:
-        # A firewall may respond with any status, so not even "not found" shows that the file is gone.
-        other_step = "contact the registry's administrator"
-        if document.status in GONE_STATUSES:
-            other_step = "ask the publisher to restore the files, which seem to have been deleted"
-        hint = f"{UnblockHost(host).describe()}. If not, {other_step}"
+        is_gone = document.status in GONE_STATUSES
+        step = "contact the registry's administrator"
+        if is_gone:
+            step = f"ask the publisher to restore the release's files, which seem to have been deleted from {host}"
+        # A takedown and a firewall both respond with 451, but "not found" comes from the host itself.
+        may_be_blocked = not is_gone or document.status == HTTPStatus.UNAVAILABLE_FOR_LEGAL_REASONS
+        hint = f"{UnblockHost(host).describe()}. If not, {step}" if may_be_blocked else step
     return NoAnswerError(
         f"{redact_url(document.url)} returned {_format_status(document)}",
         stage=stage,

@@ -82,18 +82,12 @@ def test_mislocked_entry_is_locked_again(two_roots: Team, cause: str, is_committ
     two_roots.review()
 
 
-@pytest.mark.parametrize("reason", ["its own platforms", "another bad hash"])
-def test_hashes_are_copied_from_the_right_root(two_roots: Team, reason: str) -> None:
-    if reason == "its own platforms":
-        two_roots.lock("prod/app", "old", platforms=[LINUX])
-        root = "prod/app"
-    else:
-        two_roots.lock("dev", "old", PLANTED_ZH)
-        root = "new"
+def test_hashes_are_not_copied_from_a_root_with_another_bad_hash(two_roots: Team) -> None:
+    two_roots.lock("dev", "old", PLANTED_ZH)
     two_roots.merge()
     two_roots.git("switch", "--create", "topic")
-    two_roots.lock(root, "all replaced")
-    assert find_intact_lock_file(two_roots.run("check", root, expected=1).out) == f"prod/app/{LOCK_FILE}"
+    two_roots.lock("new", "all replaced")
+    assert find_intact_lock_file(two_roots.run("check", "new", expected=1).out) == f"prod/app/{LOCK_FILE}"
 
 
 @pytest.mark.parametrize("base", ["has the bad hash", "lacks a zh", "has no zh"])

@@ -229,7 +229,7 @@ def test_branch_that_lags_behind_does_not_bring_back_a_retired_key(project: Proj
     assert list_codes(resolve(project, expected=1)) == ["fix-refused"]
 
 
-def merge_behind_a_mirror(project: Project, key_maker, *, failing: str) -> None:
+def merge_behind_a_mirror(project: Project, key_maker, *, failing: str, status: int = 503) -> None:
     """The registry does not serve the signature of the release `failing`."""
     # Behind a mirror, only a well-known name is sent to its registry.
     name, key, other = "datadog/datadog", make_key(key_maker, "publisher"), make_key(key_maker, "stranger")
@@ -240,7 +240,7 @@ def merge_behind_a_mirror(project: Project, key_maker, *, failing: str) -> None:
     files = {SANDBOX_LOCK: project.render(EARLIER), "main.tf": render_configuration({name: ""})}
     merge_beside_another_root(project, files)
     world, release = project.publish(*project.releases, mirrored=project.releases), project.releases[failing]
-    outage = world.with_responses(release.host, {release.signature_path: Response.from_status(503)})
+    outage = world.with_responses(release.host, {release.signature_path: Response.from_status(status)})
     project.server.serve(make_world_handler(outage))
     configure(project, NETWORK_MIRROR)
 
@@ -255,12 +255,13 @@ def test_failed_request_behind_a_mirror_does_not_vouch(project: Project, key_mak
         assert project.lock_file.read_text() == project.render(release)
 
 
-def test_blocked_registry_for_the_discarded_release_stops_nothing(project: Project, key_maker) -> None:
-    merge_behind_a_mirror(project, key_maker, failing=KNOWN)
+@pytest.mark.parametrize(("status", "expected"), [(403, 0), (503, 3)], ids=["blocked", "busy"])
+def test_only_a_blocked_registry_for_the_discarded_release_stops_nothing(project, key_maker, status, expected) -> None:
+    merge_behind_a_mirror(project, key_maker, failing=KNOWN, status=status)
     # `init` locks no `zh` from a mirror. Once the file is staged, the sides come from its markers.
     project.write({LOCK_FILE: drop_zh(project.lock_file.read_text())})
     git(project.directory, "add", LOCK_FILE)
-    resolve(project, expected=0)
+    resolve(project, expected=expected)
 
 
 def test_failed_request_does_not_hide_the_new_signer(project: Project) -> None:

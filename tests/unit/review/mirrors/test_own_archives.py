@@ -16,6 +16,7 @@ from lockwarden.core.review.mirrors.own_archives import (
     compare_build,
     compare_hash,
     name_build,
+    name_builds,
     stays_selected,
 )
 from lockwarden.core.system.typed_paths import split_typed_paths
@@ -68,6 +69,11 @@ def test_both_hashes_of_a_package_compare_like_the_package(match):
     provider, hashes = PACKAGE.provider, {H1, PACKAGE.on_mirror.zh}
     builds = {name: h1 for name, h1 in BUILDS[match].items() if name.version == NAME.version}
     assert [compare_hash(provider, row, builds) for row in provider.rows if row.hash in hashes] == [match] * 2
+
+
+def test_hash_is_named_like_its_package():
+    (row,) = (row for row in PACKAGE.provider.rows if row.hash == H1)
+    assert name_builds(PACKAGE.provider, row) == [NAME]
 
 
 def write_archive(directory, name=ARCHIVE):

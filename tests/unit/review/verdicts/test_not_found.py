@@ -220,7 +220,7 @@ FAILED = replace(
             "every platform",
         ),
         # The checksum list is enough to decide a zh.
-        (zh("x"), [replace(origin_with(LINUX), lists=())], ReasonKind.CHECKSUMS_UNUSABLE, "resolve the problems"),
+        (zh("x"), [replace(origin_with(LINUX), lists=())], ReasonKind.CHECKSUMS_UNUSABLE, "resolve the findings"),
         (zh("x"), [replace(FAILED, lists=())], ReasonKind.CHECKSUMS_UNUSABLE, "try later"),
         (
             zh("x"),
