@@ -8,12 +8,16 @@ from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.repairs.repair_rules import find_suspect_hashes, was_published
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.terraform.lockfile.model import LockFile
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.remedies import LockAgain
 
 
-def suggest_locking_again(provider: ProviderReview, context: ReviewContext) -> str:
-    """Return a hint only if locking the entry again would erase no evidence of a replaced package."""
+def suggest_locking_again(provider: ProviderReview, context: ReviewContext, committed: LockFile | None = None) -> str:
+    """Return a hint only if locking the entry again would erase no evidence of a replaced package.
+
+    A write may have no base to compare with, so it passes the `committed` lock file.
+    """
     entry, audit, base_locks = provider.entry, provider.audit, context.change.base_locks
     suspects = find_suspect_hashes(provider)
     if not suspects or base_locks is None or audit is None or audit.origin is None or not audit.origin.platforms:
@@ -27,9 +31,10 @@ def suggest_locking_again(provider: ProviderReview, context: ReviewContext) -> s
     if any(row.observations for row in provider.rows if row.hash in suspects):
         return ""
 
-    # 3. A root that had this release is no new root. Its other hashes may be older than the base's.
-    earlier = (side.get_entry(entry.address) for side in context.sides)
-    if any(old is not None and old.version == entry.version for old in earlier):
+    # 3. This root had the release without the bad hashes, so they may be the ones from before a replacement.
+    earlier = [side.get_entry(entry.address) for side in context.sides]
+    earlier.append(None if committed is None else committed.provider(entry.address))
+    if any(old is not None and old.version == entry.version and not suspects <= old.hash_set for old in earlier):
         return ""
 
     # 4. One root must vouch for every platform. The bad hash could be that of any platform that it lacks.

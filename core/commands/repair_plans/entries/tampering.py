@@ -109,7 +109,8 @@ async def inspect_entry(
         return Tampering(current=refusal)
 
     # 8. Another root may show the same. The refusal stays, because only the user knows where the hashes came from.
-    if hint := suggest_locking_again(provider, finder.history.prepare_write(target.lock_file, target.context)):
+    context = finder.history.prepare_write(target.lock_file, target.context)
+    if hint := suggest_locking_again(provider, context, target.committed):
         message = f"version {entry.version} locks a package that is not published"
         return Tampering(current=Refusal(message, hint, RefusalKind.REPLACED))
 
