@@ -85,7 +85,7 @@ def _iter_errors(result: RunResult) -> Iterator[Problem]:
             message=f"{release}: {finding.message}" if release else finding.message,
             subject=release,
             details=(f"under these rules, in {summarize_names(roots, MAX_RULE_ROOTS)}",),
-            hint="change these rules, or fix those roots. `lockwarden check` prints the commands",
+            hint="change these rules, or fix those roots",
         )
 
 

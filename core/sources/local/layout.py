@@ -9,6 +9,7 @@ directories. It never writes.
 import os
 import stat
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from enum import Enum, auto
 from pathlib import Path
 from typing import Final
@@ -149,8 +150,9 @@ class _Search:
             return False
 
     def iter_directories(self, parent: Path, matches: Callable[[str], bool]) -> Iterator[Path]:
-        for name in filter(matches, list_offered_names(Path(os.path.realpath(parent)))):
-            demand(parent / name)
+        with suppress(ValueError):  # The listing below reports an invalid path.
+            for name in filter(matches, list_offered_names(Path(os.path.realpath(parent)))):
+                demand(parent / name)
         for path in self._list_entries(parent):
             if not matches(path.name):
                 continue

@@ -30,6 +30,7 @@ ARGUMENTS = {
     "package-diff": ["acme/widget@1.0.0", "acme/widget@1.1.0"],
     "pin": ["acme/widget", "AB" * 20],
     "upgrade": ["--all"],
+    "why": [PLANTED_ZH],
 }
 
 

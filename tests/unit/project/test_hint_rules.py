@@ -11,7 +11,7 @@ ROOT = Path(__file__).parents[3]
 PROSE = {"message", "hint"}
 SEARCHES = {"startswith", "endswith", "find", "index", "split", "partition", "replace", "removeprefix", "removesuffix"}
 PATTERN_SEARCHES = {"search", "match", "fullmatch", "sub", "findall"}
-NEW_STATEMENT = {"message", "sentence", "detail", "reason"}
+NEW_STATEMENT = {"code", "message", "sentence", "detail", "reason"}
 """With one of these fields, `replace` makes another finding."""
 MAY_SET_HINT = {
     "core/review/hints/planner.py",

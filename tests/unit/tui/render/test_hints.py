@@ -120,6 +120,9 @@ CLI_ONLY_TERMS: Final = {
     "core/workspace/files/lock_file_reading.py": "lockwarden demo",  # the TUI cannot start the demo
     "core/review/hints/extra_platforms.py": "--source, --accept-unmatched-mirror",  # interpolated into a `Hint`
     "core/review/changes/protection_rules.py": "--platform",  # interpolated into a `Hint`
+    "core/audit/withholding.py": "lockwarden check, --branch",  # also in the copied report, whose reader has no key
+    "core/commands/check/environment_base.py": "--base",  # the TUI takes this option too
+    "core/commands/mirrors/own_archives.py": "lockwarden hash",  # no key inspects a file outside the review
 }
 OTHER_COMMAND: Final = re.compile(r"`(?:gpg|git) [^`]*")
 NAMED_IN_MESSAGES: Final = frozenset({"--offline", "--client"})
