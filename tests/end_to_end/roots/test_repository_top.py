@@ -4,7 +4,7 @@ import re
 
 import click
 import pytest
-from builders.versioned_releases import LINUX, LOCK_FILE
+from builders.versioned_releases import LOCK_FILE
 from command_docs import walk_commands
 from end_to_end.support.repositories.fix_project import (
     UPGRADE,
@@ -34,14 +34,11 @@ ARGUMENTS = {
     "fill-mirror": [("fill-mirror", "--output=../providers", "--dry-run")],
     "modules": [("modules",), ("modules", "--pin")],
     "compare-registries": [("compare-registries",)],
-    "why": [("why", "HASH")],
 }
 
 
-def fill_placeholders(project: Project, arguments: tuple[str, ...]) -> tuple[str, ...]:
-    release = project.releases["old"]
-    values = {"FINGERPRINT": release.offered[0].fingerprint, "HASH": release.packages[LINUX].h1}
-    return tuple(values.get(word, word) for word in arguments)
+def insert_fingerprint(project: Project, arguments: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(word.replace("FINGERPRINT", project.releases["old"].offered[0].fingerprint) for word in arguments)
 
 
 def run(project: Project, *arguments: str, expected: int | None = 0):
@@ -69,12 +66,13 @@ def remove_lock_files(project: Project) -> None:
 def test_every_command_that_takes_paths_is_covered() -> None:
     commands: list[click.Command] = [review_, *dict(walk_commands()).values()]
     names = {command.name for command in commands if any(param.name == "paths" for param in command.params)}
-    assert names == set(ARGUMENTS)
+    # `why` always searches the whole repository, so it has no `--recursive`.
+    assert names == {*ARGUMENTS, "why"}
 
 
 @pytest.mark.parametrize("arguments", [item for items in ARGUMENTS.values() for item in items], ids=" ".join)
 def test_recursive_changes_nothing_at_the_top(repository: Project, arguments: tuple[str, ...]) -> None:
-    arguments = fill_placeholders(repository, arguments)
+    arguments = insert_fingerprint(repository, arguments)
     run(repository, *arguments, "-r", expected=None)  # Reports say whether a package came from the cache.
     explicit = run(repository, *arguments, "-r", expected=None)
     assert explicit.code != 2
@@ -158,7 +156,7 @@ class TestConfigurationAtTheTop:
 def test_every_command_accepts_an_ignored_lock_file_at_the_top(repository: Project) -> None:
     repository.write({".gitignore": f"/{LOCK_FILE}\n", "main.tf": ROOT, LOCK_FILE: repository.render("old")})
     for arguments in (item for items in ARGUMENTS.values() for item in items):
-        assert run(repository, *fill_placeholders(repository, arguments), expected=None).code != 2, arguments
+        assert run(repository, *insert_fingerprint(repository, arguments), expected=None).code != 2, arguments
 
 
 class TestWithoutAnyLockFile:
