@@ -62,6 +62,7 @@ class PlatformSearch:
 
     async def run(self) -> None:
         """Check more platforms until every locked `h1` is explained or no platform remains."""
+        # A cached package saves nothing here, because the mirror's copy would have to be downloaded.
         if self._hashes_mirror_packages and self.cached_only:
             return
 

@@ -3,13 +3,17 @@
 import difflib
 import re
 import shlex
+import shutil
 from collections.abc import Iterator, Mapping
+from contextlib import nullcontext
+from itertools import groupby, pairwise
 from pathlib import Path
 from typing import Any, Final
 
 import click
 import pytest
 from end_to_end.support.documentation.doc_examples import (
+    HEADING,
     PAGES,
     ROOT,
     Example,
@@ -29,6 +33,9 @@ from end_to_end.support.documentation.doc_walkthroughs import (
     substitute_actual_keys,
     substitute_documented_key,
 )
+from end_to_end.support.documentation.example_screens import show_screen
+from end_to_end.support.documentation.rule_situations import SITUATIONS
+from end_to_end.support.documentation.rule_walkthroughs import RULE_WALKTHROUGHS
 from msgspec.structs import replace
 
 from lockwarden.cli.definitions.review import review_
@@ -131,6 +138,8 @@ RUN: Final = sorted(
 
 def _read_exit_code(example: Example) -> int:
     """A command must pass, unless the page shows another result."""
+    if example.exit_code is not None:
+        return example.exit_code
     for start, code in (("Failed: ", 1), ("Incomplete: ", 3)):
         if any(line.startswith(start) for line in example.sample):
             return code
@@ -159,6 +168,24 @@ def test_example_runs_and_prints_the_documented_output(
             _compare_with_sample(example, result.out)
 
 
+def _run_step(example: Example, top: Path, home: Path, documented: ExampleEnvironment, demo: DemoWorld) -> None:
+    if example.is_git:
+        run_git_step(top, example)
+        return
+    command = substitute_actual_keys(example.command, demo)
+    if example.edited_file:
+        with (top / example.edited_file).open("a", encoding="utf-8") as file:
+            file.write(command)
+        return
+
+    arguments = shlex.split(command.replace(" ~/", f" {shlex.quote(str(home))}/"))
+    variables = {"HOME": str(home), **dict(example.variables)}
+    with show_screen(example.keys) if example.keys else nullcontext():
+        result = documented.lockwarden.run(*arguments, folder=top, expected=_read_exit_code(example), **variables)
+    printed = result.out if example.exit_code is None else result.out + result.err
+    _compare_with_sample(example, substitute_documented_key(printed, demo))
+
+
 @pytest.mark.parametrize("page", WALKTHROUGHS)
 def test_page_can_be_followed_from_the_top_of_a_repository(
     page: str, documented: ExampleEnvironment, demo_world: DemoWorld, tmp_path: Path
@@ -167,20 +194,32 @@ def test_page_can_be_followed_from_the_top_of_a_repository(
     home = create_signing_home(tmp_path / "home")
     examples = list(find_steps(ROOT / "docs" / page))
     assert examples[0].sample, "a task page starts with a command and its output"
-    for example in examples:
-        if example.command in NOT_RUN:
-            continue
-        if example.is_git:
-            run_git_step(top, example)
-            continue
-        command = substitute_actual_keys(example.command, demo_world)
-        if example.edited_file:
-            with (top / example.edited_file).open("a", encoding="utf-8") as file:
-                file.write(command)
-            continue
-        arguments = shlex.split(command.replace(" ~/", f" {shlex.quote(str(home))}/"))
-        result = documented.lockwarden.run(*arguments, folder=top, expected=_read_exit_code(example), HOME=str(home))
-        _compare_with_sample(example, substitute_documented_key(result.out, demo_world))
+    for number, (section, steps) in enumerate(groupby(examples, lambda example: example.section)):
+        directory = top
+        if prepare := SITUATIONS.get((page, section)):
+            directory = shutil.copytree(top, tmp_path / f"section-{number}", symlinks=True)
+            prepare(directory, demo_world)
+        for example in steps:
+            if example.command not in NOT_RUN:
+                _run_step(example, directory, home, documented, demo_world)
+
+
+@pytest.mark.parametrize("page", RULE_WALKTHROUGHS)
+def test_every_section_of_a_rule_page_has_a_tested_example(page: str) -> None:
+    """A section that only introduces its subsections needs no example of its own."""
+    headings = list(HEADING.finditer((ROOT / "docs" / page).read_text(encoding="utf-8")))
+    introductions = {
+        heading["title"]
+        for heading, following in pairwise(headings)
+        if heading[0].startswith("## ") and following[0].startswith("### ")
+    }
+    tested = {
+        example.section
+        for example in EXAMPLES
+        if example.page == page and example.sample and example.command not in NOT_RUN
+    }
+    assert {heading["title"] for heading in headings} - introductions - tested == set()
+    assert {section for name, section in SITUATIONS if name == page} <= tested
 
 
 def test_samples_exist_and_exclusions_are_current() -> None:

@@ -96,6 +96,7 @@ EXCUSED = {
         ("air-gap.md", "fill-mirror --output ../providers\nlockwarden bundle"),
         ("changes.md", "git -C shared"),
         ("changes.md", "git merge --no-commit"),
+        ("changes.md", "check network --base"),
         ("opentofu.md", "Move to OpenTofu"),
         ("requirements.md", "lockwarden fix envs/dev"),
         ("troubleshooting.md", "explain disowned"),

@@ -6,12 +6,13 @@ import shlex
 import shutil
 import zipfile
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from builders.registry_metadata import SAMPLE, SAMPLE_H1, SAMPLE_PATH
 from contract.oci.kinds import MemoryRepository
+from end_to_end.support.documentation.example_roots import find_scenario
 from fakes.git_commands import git
 from servers.environment import environment
 from servers.installed import Lockwarden
@@ -33,6 +34,10 @@ _MIRRORED: Final = (*LOCKED, "acme/ferry", "acme/kiln")
 _EDIT: Final = "# Add to "
 _BLOCK: Final = re.compile(r"^( *)```(?:console|sh|hcl)\n(?P<lines>.*?)^ *```", re.DOTALL | re.MULTILINE)
 _INVOCATION: Final = re.compile(r"(?:^|-m )lockwarden(?:\.cli)?\b(?P<rest>.*)")
+_VARIABLE: Final = re.compile(r"\$ (?P<name>[A-Z_]+)=(?P<value>\S+) (?=lockwarden )")
+_KEYS: Final = re.compile(r"\(press (?P<keys>.+)\)")
+_EXIT_CODE: Final = re.compile(r"\(exit code (?P<code>\d)\)")
+HEADING: Final = re.compile(r"^##+ (?P<title>.+)", re.MULTILINE)
 
 
 class Example(NamedTuple):
@@ -45,6 +50,13 @@ class Example(NamedTuple):
     is_git: bool = False
     edited_file: str = ""
     """If set, the step appends `command` to this file."""
+    section: str = ""
+    """The nearest heading above the step."""
+    variables: tuple[tuple[str, str], ...] = ()
+    keys: tuple[str, ...] = ()
+    """If set, the command opens the TUI, and the sample shows the screen after these keys."""
+    exit_code: int | None = None
+    """The exit code, if the page states it. The sample then includes standard error."""
 
 
 def find_examples(page: Path) -> Iterator[Example]:
@@ -55,20 +67,35 @@ def find_examples(page: Path) -> Iterator[Example]:
 def find_steps(page: Path) -> Iterator[Example]:
     """Yield a page's `lockwarden` and `$ git` commands, and its `hcl` blocks that start with `# Add to FILE`.
 
-    Lines after a `$ ` prompt are the expected output.
+    Lines after a `$ ` prompt are the expected output. They may start with `(press KEYS)` and end with `(exit code N)`.
     """
-    for block in _BLOCK.finditer(page.read_text(encoding="utf-8")):
+    text = page.read_text(encoding="utf-8")
+    for block in _BLOCK.finditer(text):
+        *_, section = ("", *HEADING.findall(text, 0, block.start()))
         lines = [line.removeprefix(block[1]) for line in block["lines"].replace("\\\n", " ").splitlines()]
         if lines and lines[0].startswith(_EDIT):
-            yield Example(page.name, "\n".join((*lines[1:], "")), edited_file=lines[0].removeprefix(_EDIT))
+            addition = "\n".join((*lines[1:], ""))
+            yield Example(page.name, addition, edited_file=lines[0].removeprefix(_EDIT), section=section)
             continue
         prompts = [index for index, line in enumerate(lines) if line.startswith("$ ")]
         for index in prompts or range(len(lines)):
             rest = lines[index + 1 : min((prompt for prompt in prompts if prompt > index), default=len(lines))]
             if lines[index].startswith("$ git "):
-                yield Example(page.name, lines[index].removeprefix("$ git "), is_git=True)
-            elif command := _parse_command(lines[index].removeprefix("$ ")):
-                yield Example(page.name, command, tuple(rest) if prompts else ())
+                yield Example(page.name, lines[index].removeprefix("$ git "), is_git=True, section=section)
+            elif command := _parse_command(_VARIABLE.sub("", lines[index]).removeprefix("$ ")):
+                example = Example(page.name, command, tuple(rest) if prompts else (), section=section)
+                yield _read_annotations(example, lines[index])
+
+
+def _read_annotations(example: Example, prompt: str) -> Example:
+    """Read a variable in front of the command, and the sample's lines that are not output."""
+    if variable := _VARIABLE.match(prompt):
+        example = example._replace(variables=((variable["name"], variable["value"]),))
+    if example.sample and (pressed := _KEYS.fullmatch(example.sample[0])):
+        example = example._replace(keys=tuple(pressed["keys"].split(", ")), sample=example.sample[1:])
+    if example.sample and (stated := _EXIT_CODE.fullmatch(example.sample[-1])):
+        example = example._replace(exit_code=int(stated["code"]), sample=example.sample[:-1])
+    return example
 
 
 def _parse_command(line: str) -> str:
@@ -123,6 +150,7 @@ def world(demo: DemoWorld) -> World:
             ("registry.terraform.io", demo.world.sites["registry.opentofu.org"]),
             *demo.world.sites.items(),
             _build_mirror(demo),
+            _build_swapped_mirror(demo),
             ("registry.example.com", build_oci_registry(release)),
             ("modules.example.com", {"/network-1.2.0.zip": Response.from_bytes(_build_module_archive())}),
         ]
@@ -144,6 +172,14 @@ def _build_mirror(demo: DemoWorld) -> tuple[str, Site]:
         scenario.mirrored for scenario in demo.scenarios if scenario.mirrored and scenario.address.endswith(_MIRRORED)
     ]
     return build_mirror_site("https://mirror.example.com/providers/", mirrored)
+
+
+def _build_swapped_mirror(demo: DemoWorld) -> tuple[str, Site]:
+    """Build a mirror that lists the publisher's hashes of acme/ferry, but serves the patched build."""
+    ferry = find_scenario(demo, "acme/ferry")
+    assert ferry.mirrored is not None
+    listed = {platform: package.hashes for platform, package in ferry.release.packages.items()}
+    return build_mirror_site("https://swapped.example.com/", [replace(ferry.mirrored, listed=listed)])
 
 
 def _build_module_archive() -> bytes:
