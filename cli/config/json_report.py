@@ -37,7 +37,7 @@ class SettingJson(Struct, frozen=True, kw_only=True):
     origin: OriginJson | None
     """Where the setting is defined. Null if `value` already gives the location."""
     hint: str
-    """How to fix the problem. May be empty."""
+    """How to correct the setting. May be empty."""
 
     @classmethod
     def from_line(cls, line: DescribedLine) -> Self:

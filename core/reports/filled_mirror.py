@@ -245,7 +245,7 @@ class MirrorJson(Struct, frozen=True, kw_only=True):
     missing: list[MissingPackageJson]
     """The packages that are missing for the other platforms."""
     still_in_mirror: list[FailedPackageJson] = []
-    """The packages that did not pass, as after a ban, but that `init` can install from the mirror."""
+    """The packages that did not pass, as after a denial, but that `init` can install from the mirror."""
     partly_read: list[str]
     """The lock files whose roots may require more providers, for example through a remote module."""
     findings: list[MirrorFindingJson]

@@ -132,7 +132,7 @@ class UnknownIssuerJson(Struct, frozen=True, kw_only=True):
 
 
 class KeysLockFileJson(Struct, frozen=True, kw_only=True):
-    """A lock file with its policies and file-level problems."""
+    """A lock file with its policies and file-level findings."""
 
     path: str
     standards: StandardsJson | None

@@ -58,7 +58,7 @@ class IgnoredJson(Struct, frozen=True, kw_only=True):
 
 
 class ProblemJson(Struct, frozen=True, kw_only=True):
-    """A problem other than a hash verdict. An error fails the check."""
+    """A finding other than a hash verdict. An error fails the check."""
 
     code: str
     """A stable identifier, described in docs/problem-codes.md."""
@@ -67,15 +67,15 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
     hint: str
     """The suggested fix. May be empty."""
     source: str
-    """The `id` of the registry or mirror in `sources`. Empty for a problem in the lock file itself."""
+    """The `id` of the registry or mirror in `sources`. Empty for a finding in the lock file itself."""
     line: int | None
     """The 1-based line in the lock file or in `path`, or null if there is none."""
     path: str | UnsetType = UNSET
-    """The configuration file that the problem is in. Absent for the lock file."""
+    """The configuration file that the finding is in. Absent for the lock file."""
     details: list[str] | UnsetType = UNSET
     """The items that the message sums up. Absent if there are none."""
     ignored: IgnoredJson | UnsetType = UNSET
-    """Absent unless the policy ignores the problem."""
+    """Absent unless the policy ignores the finding."""
 
     @classmethod
     def from_problem(cls, problem: Problem, path: str = "", *, render_hint: Callable[[str], str] = str) -> Self:

@@ -36,7 +36,7 @@ class RepositoryProblemJson(Struct, frozen=True, kw_only=True):
     severity: Severity
     message: str
     hint: str
-    """How to fix the problem. May be empty."""
+    """How to fix the finding. May be empty."""
 
     @classmethod
     def from_problem(cls, problem: Problem) -> Self:
@@ -51,7 +51,7 @@ class RepositoryFileJson(Struct, frozen=True, kw_only=True):
     exit_code: ExitCode
     """The exit code of `lockwarden check` for this file alone."""
     problems: list[ProblemJson]
-    """Problems with the lock file, its configuration, its policy or its approvals."""
+    """Findings about the lock file, its configuration, its policy or its approvals."""
     policies: list[StandardFileJson]
     """The policies that apply."""
     approvals: list[StandardFileJson]
