@@ -1,4 +1,4 @@
-"""Keep a check that nobody has asked for to the metadata and signatures of the providers that are already in use.
+"""Limit a background check to the metadata and signatures of the providers that are already in use.
 
 A release can be gigabytes, and a stranger's branch chooses the hosts. A withheld request fails as it does under
 `--offline`, so every rule treats it as an outage. If nothing was withheld, the result is that of the whole check.
@@ -20,7 +20,7 @@ _HINT: Final = "verify the branch fully, or run `lockwarden check --branch` for 
 
 @dataclass(kw_only=True)
 class Withholding:
-    """Decides what one check may request, and records what it has left out."""
+    """Decides which requests one check may send, and records the withheld ones."""
 
     known_providers: frozenset[ProviderAddress]
     """The providers that the target of the change locks."""

@@ -66,7 +66,7 @@ class Columns(NamedTuple):
 class RowStatus(NamedTuple):
     result: BranchResult | None
     activity: str = ""
-    """What is being done about the branch, such as "checking"."""
+    """A label for the work in progress on the branch, such as "checking"."""
 
 
 def measure_columns(branches: Sequence[ListedBranch], width: int) -> Columns:

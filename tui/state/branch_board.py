@@ -27,7 +27,7 @@ type _Tip = tuple[str, str]
 
 
 class Inputs(NamedTuple):
-    """What a result depends on besides its branch. The options are the same for the whole session."""
+    """The inputs of a result, other than its branch. The options are the same for the whole session."""
 
     targets: frozenset[str]
     configuration: Hashable

@@ -1,4 +1,4 @@
-"""What a session knows about the branches. Each branch is reviewed by an app of its own, which this outlives."""
+"""A session's state for the list of branches. It outlives the separate app that reviews each branch."""
 
 from __future__ import annotations
 
@@ -92,7 +92,7 @@ class BranchQueue:
     has_changed: Callable[[], bool] = lambda: True
     """Returns whether the list has to be read again. Blocks."""
     messages: deque[tuple[BranchJob, JobOutcome | JobProgress]] = field(default_factory=deque)
-    """What the background check has reported. It goes on while no list is shown."""
+    """Messages from the background check, which keeps running while the list is closed."""
     on_message: Callable[[], None] = lambda: None
     """Wakes the list, if one is shown. Another thread calls it."""
     responses_since: datetime | None = None
@@ -100,7 +100,7 @@ class BranchQueue:
     selected: str = ""
     """The full name of the branch at the list's cursor."""
     request: ListedBranch | Destination | Switched | None = None
-    """What to show once the current app has quit. None ends the session."""
+    """The branch or screen to open once the current app has quit. None ends the session."""
     starts_with_list: bool = False
     opening_error: LockwardenError | None = None
     """Why the requested branch could not be opened."""

@@ -46,7 +46,7 @@ class ProviderChange(NamedTuple):
 
 
 class BranchChanges(Struct, frozen=True, kw_only=True):
-    """What a branch has changed since it left its target."""
+    """A summary of a branch's changes since its merge base with the target."""
 
     providers: tuple[ProviderChange, ...] = ()
     roots: int = 0

@@ -1,4 +1,4 @@
-"""What the list of branches asks of a check, and what it keeps of the result. These values pass between processes."""
+"""The requests and results of the checks for the list of branches. These values pass between processes."""
 
 from enum import IntEnum, auto
 
@@ -49,7 +49,7 @@ class BranchFinding(Struct, frozen=True, kw_only=True):
 
 
 class LeftOut(Struct, frozen=True, kw_only=True):
-    """What a full verification would add."""
+    """The requests that the check skipped, and that a full verification would send."""
 
     packages: frozenset[str] = frozenset()
     """One name for each package that it is expected to download. Branches that need the same one use the same name."""

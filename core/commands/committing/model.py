@@ -1,4 +1,4 @@
-"""What the user confirms, and how far it got. File names are relative to the top of the working tree."""
+"""The plan for a commit, and its outcome. File names are relative to the top of the working tree."""
 
 from dataclasses import dataclass, field
 from enum import Enum, StrEnum, auto
@@ -21,7 +21,7 @@ class CommitRequest(Struct, frozen=True, kw_only=True):
 
 
 class TargetPin(NamedTuple):
-    """What the user has entered in the pin dialog of a branch's review."""
+    """The user's input from the pin dialog of a branch's review."""
 
     key: KeySeen
     patterns: tuple[ProviderPattern, ...]
@@ -121,7 +121,7 @@ class CommitPlan(Struct, frozen=True, kw_only=True):
     unread_files: tuple[str, ...] = ()
     """With a named base, the files that the branch changes and the check does not read. They could be its hooks."""
     notes: tuple[str, ...] = ()
-    """What the user must know about an edit that no earlier preview has shown."""
+    """Notes for the user about an edit that no earlier preview has shown."""
     remote: Remote = Remote()
     taken_names: frozenset[str] = frozenset()
     """The names of the local and the remote branches."""

@@ -1,4 +1,4 @@
-"""What the roots of a repository lock at the base. A change that only repeats it brings nothing new."""
+"""The entries of all roots at the base. A release or hash that one of them locks is not new to the repository."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 

@@ -27,7 +27,7 @@ class Comparison(Struct, frozen=True, kw_only=True):
     precedents: Mapping[Release, Precedents] = field(default_factory=dict)
     """For each new release of a provider without pins. A command that writes has these even without sides."""
     base_locks: BaseLocks | None = None
-    """What all roots lock at the base. It is read only if the lock file gains something, or a write may add to it."""
+    """The entries of all roots at the base. Read only if the lock file has additions, or a write may add to it."""
     is_for_write: bool = False
     """Whether a command is about to add hashes, which a check will then compare with `base_locks`."""
     view_only: bool = False

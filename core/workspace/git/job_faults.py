@@ -1,4 +1,4 @@
-"""What can be wrong with a job's checkout: it lacks the head, `origin` is the fork, or the target is stale.
+"""Detect faults in a job's checkout: it lacks the head, `origin` is the fork, or the target is stale.
 
 The two kinds of base share these tests, and differ in how they treat a doubt. A chosen base needs proof that it is
 right (`job_targets.py`). A named one is refused only on evidence that it is wrong (`named_targets.py`).
@@ -34,7 +34,7 @@ NOT_FETCHED: Final = "was not fetched by this job, and may be out of date"
 
 
 class Finding(Enum):
-    """What the clone shows about a fault."""
+    """The result of testing the clone for a fault."""
 
     RULED_OUT = auto()
     POSSIBLE = auto()

@@ -19,7 +19,7 @@ _USER_VARIABLES: Final = frozenset({"HOME", "XDG_CONFIG_HOME", "GIT_CONFIG_GLOBA
 _NO_SYSTEM_FILES: Final = {"GIT_CONFIG_NOSYSTEM": "1", "GIT_ATTR_NOSYSTEM": "1"}
 _CONFLICT_EXIT_CODE: Final = 1
 _USAGE: Final = "usage: git merge-tree"
-"""What Git before 2.38 prints for `merge-tree --write-tree`."""
+"""The start of the error that Git before 2.38 prints for `merge-tree --write-tree`."""
 
 
 class Merged(NamedTuple):
