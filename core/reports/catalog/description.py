@@ -13,7 +13,7 @@ class ProblemDescription(Struct, frozen=True):
     severity: Severity = Severity.WARNING
     """The usual severity."""
     severity_note: str = ""
-    """A sentence on when the severity differs, if it ever does."""
+    """A sentence on when the severity or its effect on the exit code differs, if it ever does."""
 
     @property
     def help(self) -> str:

@@ -53,11 +53,17 @@ def describe_problem_code(code: ProblemCode) -> ProblemDescription:
 
 def describe_exit_effect(code: ProblemCode) -> str:
     """Say what a finding with the code's usual severity does to the exit code."""
+    description = describe_problem_code(code)
     if code.is_incomplete:
-        return "It leaves the check incomplete, which exits 3 unless an error fails it."
-    if describe_problem_code(code).severity is Severity.ERROR:
-        return "It fails the check, which exits 1, or 2 if a file cannot be read or written."
-    return "It does not fail the check. If a hash or a source stays unchecked because of it, the check exits 3."
+        subject = "Otherwise it" if description.severity_note else "It"
+        return f"{subject} leaves the check incomplete, which exits 3 unless an error fails it."
+    severity = description.severity
+    if severity is Severity.ERROR:
+        return "As an error, it fails the check, which exits 1, or 2 if a file cannot be read or written."
+    return (
+        f"As a {severity}, it does not fail the check. "
+        "If a hash or a source stays unchecked because of it, the check exits 3."
+    )
 
 
 def get_category_page(title: str) -> str:

@@ -75,11 +75,7 @@ class ChangeRows:
         if upgrade.is_major:
             label = MAJOR
         columns = (group.versions, label, self._describe_roots(group), _describe_result(group, signer))
-        is_routine = (
-            group.attention is Attention.PASSED
-            and upgrade.signer_change is SignerChange.SAME
-            and not (upgrade.is_major or notes or _describe_approvals(group))
-        )
+        is_routine = not notes and _is_routine(group)
         item = Item(self._names[group.key.address], columns, group.attention.mark, tuple(notes), is_routine=is_routine)
         if not with_facts:
             return item
@@ -116,6 +112,21 @@ def _list_entries(group: ReleaseGroup) -> Entries:
     return [(entry.review, entry.provider) for entry in group.entries if entry.provider is not None]
 
 
+def list_variant_entries(group: ReleaseGroup) -> Entries:
+    """The entries of a variant have the same policy and result, so the first stands for all."""
+    firsts = (variant.entries[0] for variant in group.variants)
+    return [(entry.review, entry.provider) for entry in firsts if entry.provider is not None]
+
+
+def _is_routine(group: ReleaseGroup) -> bool:
+    """Return whether a change of version passes, and leaves a reviewer nothing to look at."""
+    if group.attention is not Attention.PASSED or group.signer_change is not SignerChange.SAME or group.is_major:
+        return False
+    # If the policy ignores the warning about a downgrade or a mirror's approved build, only the row remains.
+    is_downgrade = any(old > group.key.version for old in group.old_versions)
+    return not is_downgrade and not describe_approvals(list_variant_entries(group))
+
+
 def _describe_result(group: ReleaseGroup, signer: str) -> str:
     """Name the problems, then the signer and the limits of the pass."""
     summary = summarize_release(group)
@@ -125,9 +136,7 @@ def _describe_result(group: ReleaseGroup, signer: str) -> str:
 
 def _describe_approvals(group: ReleaseGroup) -> str:
     """A hash with a merged approval has no diagnostic, so its row must show that approval."""
-    # The entries of a variant have the same policy and result.
-    firsts = (variant.entries[0] for variant in group.variants)
-    entries = [(entry.review, entry.provider) for entry in firsts if entry.provider is not None]
+    entries = list_variant_entries(group)
     passing = [(review, provider) for review, provider in entries if provider.exit_code is ExitCode.OK]
     return describe_approvals([(review, provider) for review, provider in passing if provider.approved_count])
 

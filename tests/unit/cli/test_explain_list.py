@@ -25,3 +25,10 @@ def test_only_a_terminal_gets_the_short_list(monkeypatch, capsys, is_terminal, l
 def test_explanation_has_the_effect_on_the_exit_code(capsys, code, effect):
     run_explain(code, lists_all=False)
     assert effect in " ".join(capsys.readouterr().out.partition("Exit code:")[2].split())
+
+
+def test_explanation_says_that_a_module_warning_need_not_exit_3(capsys):
+    run_explain("module-unresolved", lists_all=False)
+    text = " ".join(capsys.readouterr().out.split())
+    assert "without `--modules`" in text
+    assert "Exit code: Otherwise" in text
