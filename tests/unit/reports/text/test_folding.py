@@ -101,6 +101,14 @@ def test_only_a_routine_upgrade_is_counted(case):
     assert ("✓ acme/zeta" in report) is (case != "routine")
 
 
+def test_downgrade_in_one_root_keeps_the_row_of_an_upgrade_in_another():
+    newer = build("part8", "1.2.0")
+    downgrade = IgnoringRoot(entry(build("part8", "1.1.0")), before=entry(newer), policy=ignore("change-version-down"))
+    report = render_text_report(check_upgrades(9, last=downgrade, last_audits=[beside_origin(newer)]))
+    assert "Other upgrades" in report
+    assert "✓ acme/part8" in report
+
+
 def lock_approved_build(item: Release) -> Root:
     return Root(entry(item, item.h1(AMD, build="own")), approvals=render_approval(item, AMD))
 
@@ -116,6 +124,7 @@ def test_full_check_names_every_provider_with_an_approved_build(other_approved):
 
     report = render_text_report(check(roots, audits))
     assert "acme/part7" not in report
+    assert f"Other releases: {4 if other_approved else 2} passed" in report
     assert "acme/zeta" in report
     assert report.count("✓") <= 12
 

@@ -10,12 +10,18 @@ CONFLICT = f"<<<<<<< HEAD\n{entry(OLD)}=======\n{entry(WIDGET)}>>>>>>> {BASE}\n"
 
 
 @pytest.mark.parametrize(
-    ("text", "summary"),
-    [(entry(OLD), ", no lock file change"), (entry(WIDGET), " changed"), (CONFLICT, ", merge conflict")],
-    ids=["unchanged", "changed", "conflict"],
+    ("texts", "comparison"),
+    [
+        ([entry(OLD)], f", no lock file change since {BASE}"),
+        ([entry(WIDGET)], f" changed since {BASE}"),
+        ([CONFLICT], ", merge conflict"),
+        ([CONFLICT, entry(WIDGET)], f" changed since {BASE}"),
+    ],
+    ids=["unchanged", "changed", "conflict", "conflict beside a change"],
 )
-def test_header_never_calls_a_conflict_unchanged(text, summary):
-    view = build_view(audit_roots({"dev": UNCHANGED, "prod": Root(text, before=entry(OLD))}))
+def test_header_never_calls_a_conflict_unchanged(texts, comparison):
+    roots = {f"root{number}": Root(text, before=entry(OLD)) for number, text in enumerate(texts)}
+    view = build_view(audit_roots({"dev": UNCHANGED, **roots}))
     headline = build_headline(view.files, view.overview, title="", note="")
-    assert headline.short_comparison == summary
-    assert headline.comparison == f"{summary} since {BASE}"
+    assert headline.comparison == comparison
+    assert headline.short_comparison == comparison.removesuffix(f" since {BASE}")
