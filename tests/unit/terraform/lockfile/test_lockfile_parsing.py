@@ -114,7 +114,7 @@ def test_all_errors_are_reported_in_line_order() -> None:
         (13, "Missing required argument"),
         (14, "Invalid provider hash set"),
     ]
-    with pytest.raises(LockFileInvalidError, match=r"\(and 11 more problems\)"):
+    with pytest.raises(LockFileInvalidError, match=r"\(and 11 more errors\)"):
         read(text)
 
 

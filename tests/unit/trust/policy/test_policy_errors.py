@@ -164,7 +164,7 @@ def test_policy_error_is_an_input_error() -> None:
 def test_all_errors_are_reported_in_line_order() -> None:
     error = get_error(key_block("01234567") + KEY % "providers = [7]" + MIRROR % "direct")
     assert [diagnostic.line for diagnostic in error.diagnostics] == [1, 5, 7]
-    assert error.message.endswith("(and 2 more problems)")
+    assert error.message.endswith("(and 2 more errors)")
     assert str(error.diagnostics[0]).startswith("line 1: ")
 
 
