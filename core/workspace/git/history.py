@@ -81,8 +81,10 @@ def _follow_rename(git: Git, oldest: Revision, path: bytes) -> tuple[str, bytes]
 
 def suggest_base_branches(git: Git) -> tuple[Suggestion, ...]:
     """Return the default branch and the upstream branch, without duplicate commits. Raises GitError."""
-    branch = get_current_branch(git)
-    names = [(name, "the default branch") for name in _find_default_branches(git)[:1] if name != branch]
+    names = []
+    default_branch = find_default_branch(git)
+    if default_branch and default_branch != get_current_branch(git):
+        names.append((default_branch, "the default branch"))
     upstream = git.run(
         "rev-parse", "--abbrev-ref", "--verify", "--quiet", "@{upstream}", operation="find the upstream branch"
     )
@@ -98,16 +100,10 @@ def suggest_base_branches(git: Git) -> tuple[Suggestion, ...]:
 
 def find_default_branch(git: Git) -> str:
     """Return the name of the default branch, or an empty string if there is none. Raises GitError."""
-    return next(iter(_find_default_branches(git)), "")
-
-
-def _find_default_branches(git: Git) -> list[str]:
-    """Return the existing candidates for the default branch, most likely first."""
     head = git.run("symbolic-ref", "--quiet", "--short", _REMOTE_HEAD, operation="find the default branch")
     configured = [os.fsdecode(head.stdout).removesuffix("\n")] if head.exit_code == 0 else []
-    existing = []
     for name in (*configured, *_DEFAULT_BRANCHES):
         with suppress(UnknownRevisionError):
             resolve_commit(git, name)
-            existing.append(name)
-    return existing
+            return name
+    return ""

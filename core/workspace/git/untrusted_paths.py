@@ -57,10 +57,10 @@ class UntrustedPaths(Struct, frozen=True):
         """Return where a path relative to `directory` enters a working tree, or None if the path is trusted."""
         if not self.roots or "\0" in str(path):
             return None
-        roots = (*self.roots, *self.lenders)
-        roots_by_id = {_get_file_id(root): root for root in roots}
+        roots_by_name = {str(root): root for root in (*self.roots, *self.lenders)}
+        roots_by_id = {_get_file_id(name): root for name, root in roots_by_name.items()}
         for step, remaining in iter_resolution_steps(os.path.join(directory, path)):  # noqa: PTH118 - preserve dot components
-            root = Path(step) if Path(step) in roots else roots_by_id.get(_get_file_id(step))
+            root = roots_by_name.get(step) or roots_by_id.get(_get_file_id(step))
             # A change cannot replace the root itself, so "root/.." is safe.
             if root is not None and remaining[:1] != [".."]:
                 return TreeLocation(root, "/".join(remaining))
@@ -113,8 +113,9 @@ def search_checkouts_last(environ: Mapping[str, str], directory: str, checkouts:
 
 def _has_untrusted_programs(entry: str, directory: str, untrusted: UntrustedPaths) -> bool:
     """Decide on one entry of PATH. A directory such as `~/bin` can have a symlink to a program in the working tree."""
-    links = filter(os.path.islink, (Path(directory, entry, name) for name in _REQUIRED_PROGRAMS))
-    return any(untrusted.locate(path, directory) is not None for path in (Path(entry), *links))
+    programs = (os.path.join(directory, entry, name) for name in _REQUIRED_PROGRAMS)  # noqa: PTH118 - pathlib is slow
+    links = filter(os.path.islink, programs)
+    return any(untrusted.locate(path, directory) is not None for path in (entry, *links))
 
 
 def reject_untrusted_program(names: Iterable[str], environ: Mapping[str, str], untrusted: UntrustedPaths) -> None:
@@ -165,7 +166,7 @@ def _find_git_dir(root: Path) -> Path:
     return read_git_file(root) or root / ".git"
 
 
-def _get_file_id(path: str | Path) -> tuple[int, int] | None:
+def _get_file_id(path: str) -> tuple[int, int] | None:
     """Return the device and inode numbers, or None if the path does not exist."""
     try:
         status = os.lstat(path)
