@@ -5,7 +5,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from builders.pairwise import list_spare_cases
+from builders.spare_cases import choose_each_once, choose_pairwise
 from builders.thorough import THOROUGH
 
 QUICK_TESTS = ("tests/end_to_end/smoke", "tests/snapshots", "tests/unit")
@@ -45,7 +45,8 @@ def pytest_collection_modifyitems(config, items):
     if THOROUGH:
         return
 
-    _thin_tables(items)
+    _thin_tables(items, "pairwise", choose_pairwise)
+    _thin_tables(items, "each_once", choose_each_once)
     deselected = [item for item in items if item.get_closest_marker("thorough")]
     items[:] = [item for item in items if not item.get_closest_marker("thorough")]
     if hidden := _list_functions(deselected) - _list_functions(items):
@@ -53,14 +54,15 @@ def pytest_collection_modifyitems(config, items):
     config.hook.pytest_deselected(items=deselected)
 
 
-def _thin_tables(items):
-    """Leave the spare cases of each table that is marked `pairwise` to the thorough run."""
+def _thin_tables(items, marker, choose):
+    """Leave the spare cases of each table with this marker to the thorough run."""
     tables = {}
     for item in items:
-        if item.get_closest_marker("pairwise"):
+        if item.get_closest_marker(marker):
             tables.setdefault(_name_function(item), []).append(item)
     for table in tables.values():
-        for item in list_spare_cases(table, always=table[0].get_closest_marker("pairwise").kwargs):
+        chosen = choose(table, always=table[0].get_closest_marker(marker).kwargs)
+        for item in set(table) - chosen:
             item.add_marker(pytest.mark.thorough)
 
 

@@ -109,15 +109,14 @@ def parse_listing(listing: str) -> GoBuild:
 @pytest.mark.parametrize(
     "platform",
     [
+        # These have the three file formats and both word sizes.
         "linux_amd64",
         "darwin_arm64",
-        "windows_amd64",
-        "linux_386",
-        "linux_arm",
-        "linux_arm64",
-        "darwin_amd64",
         "windows_386",
-        "freebsd_amd64",
+        *(
+            pytest.param(platform, marks=pytest.mark.thorough)
+            for platform in ("windows_amd64", "linux_386", "linux_arm", "linux_arm64", "darwin_amd64", "freebsd_amd64")
+        ),
     ],
 )
 def test_reader_agrees_with_go(program: Path, platform: str) -> None:

@@ -9,13 +9,14 @@ import pytest
 from builders.document_signing import ed25519
 from builders.three_providers import ThreeProviders
 from end_to_end.support.mirrors.company import OPENTOFU_HOST, Company, make_public_releases
-from end_to_end.support.mirrors.compared_mirror import ComparedMirror, make_wide_releases
+from end_to_end.support.mirrors.compared_mirror import FEW_PLATFORMS, PLATFORMS, ComparedMirror, make_releases_for
 from end_to_end.support.mirrors.discovered_config import OCI_HOST, MakeLockFile
 from end_to_end.support.mirrors.oci_mirrors import create_locked_project, push_providers
 from end_to_end.support.registries.registry_runs import RegistryRun, registry_run
 from end_to_end.support.repositories.fix_project import Project, make_releases
 from end_to_end.support.repositories.rule_changes import Team
 from servers.authority import Authority
+from servers.gpg_cache import cache_gpg_results
 from servers.https import ConnectionFault, FaultMode, HttpsServer, make_world_handler
 from servers.installed import Lockwarden
 from servers.oci_registry import Registry, running_registry
@@ -25,6 +26,13 @@ from servers.terraform import Workspace
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.releases import Release
 from lockwarden.demo.world import Response
+
+
+@pytest.fixture(autouse=True)
+def _share_gpg_results() -> Iterator[None]:
+    """The TUI and the API, like the commands, run gpg once for each signature. `contract` tests repeated calls."""
+    with cache_gpg_results():
+        yield
 
 
 @pytest.fixture(scope="session")
@@ -200,12 +208,23 @@ def tofu_company(project: Project, opentofu_releases, monkeypatch) -> Company:
 
 @pytest.fixture(scope="session")
 def wide_releases(key_maker: KeyMaker) -> dict[str, Release]:
-    return make_wide_releases(key_maker)
+    return make_releases_for(key_maker, PLATFORMS)
 
 
 @pytest.fixture
 def compared_mirror(project: Project, wide_releases) -> ComparedMirror:
     return ComparedMirror(project, wide_releases)
+
+
+@pytest.fixture(scope="session")
+def narrow_releases(key_maker: KeyMaker) -> dict[str, Release]:
+    return make_releases_for(key_maker, FEW_PLATFORMS)
+
+
+@pytest.fixture
+def narrow_mirror(project: Project, narrow_releases) -> ComparedMirror:
+    """Like `compared_mirror` with half the packages, for a test that does not depend on a real release's size."""
+    return ComparedMirror(project, narrow_releases)
 
 
 @pytest.fixture

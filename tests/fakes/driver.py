@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from rich.style import Style
 from textual.command import Command, CommandList, CommandPalette
 from textual.events import Key
+from textual.message_pump import MessagePump
 from textual.pilot import Pilot
 from textual.screen import Screen
 from textual.strip import Strip
@@ -43,6 +44,8 @@ __all__ = ["Driver", "app_of", "drive"]
 PATIENCE: Final = 60.0
 """Timeout for waits, in seconds."""
 _POLL_INTERVAL: Final = 0.005
+_SCREEN_POLL_INTERVAL: Final = 0.05
+"""Reading the screen draws it, which takes time from the work that the test waits for."""
 _ROUNDS: Final = 4
 """One round each for the widget, its screen, the state update and the redraw."""
 _TURNS_PER_POLL: Final = 4
@@ -65,10 +68,17 @@ class Driver:
         for _ in range(_ROUNDS):
             await self._wait_for_held_input()
             await self._drain_queues()
-            await self.pilot.pause(0)
+            await self._finish_round()
             if not self._has_messages:
                 break
         await self._wait_for_drawing()
+
+    async def _finish_round(self) -> None:
+        """The pilot's pause sends a message to every widget, which is wasted if all of them are idle."""
+        if all(map(_is_idle, self._nodes)):
+            self.screen._on_timer_update()
+        else:
+            await self.pilot.pause(0)
 
     async def _wait_for_held_input(self) -> None:
         """The app keeps later keys outside its message queue until an earlier one is finished."""
@@ -106,14 +116,18 @@ class Driver:
     def _has_messages(self) -> bool:
         if self._is_holding_input:
             return True
-        return any(node.message_queue_size for node in (self.app, *self.screen.walk_children(with_self=True)))
+        return any(node.message_queue_size for node in self._nodes)
 
-    async def until(self, condition: Callable[[], object]) -> None:
+    @property
+    def _nodes(self) -> tuple[MessagePump, ...]:
+        return (self.app, *self.screen.walk_children(with_self=True))
+
+    async def until(self, condition: Callable[[], object], *, interval: float = _POLL_INTERVAL) -> None:
         """Wait until the condition is true, or fail on timeout."""
         deadline = monotonic() + PATIENCE
         while not condition():
             assert monotonic() < deadline, self.text
-            await asyncio.sleep(_POLL_INTERVAL)
+            await asyncio.sleep(interval)
         await self.handled()
 
     async def until_shown(self, *texts: str) -> None:
@@ -123,7 +137,7 @@ class Driver:
             text = self.text
             return all(part in text for part in texts)
 
-        await self.until(is_shown)
+        await self.until(is_shown, interval=_SCREEN_POLL_INTERVAL)
 
     async def settle(self) -> None:
         """Wait until all workers have finished and no messages are pending.
@@ -355,6 +369,12 @@ class Driver:
     @property
     def lines(self) -> list[str]:
         return self.text.split("\n")
+
+
+def _is_idle(node: MessagePump) -> bool:
+    """Return whether a widget waits for its next message. An empty queue could also mean that a handler is running."""
+    arrival = node._message_queue.ready_event
+    return not arrival.is_set() and bool(arrival._waiters)
 
 
 def _join_words(text: str) -> str:

@@ -8,7 +8,6 @@ from pathlib import Path
 
 NO_MAINTENANCE = ("-c", "maintenance.auto=false")
 """Prevents commits from starting background maintenance."""
-_EMAIL = "test@example.test"
 
 
 def git(folder: Path, *args: str) -> str:
@@ -23,14 +22,20 @@ def prepare_repository(folder: Path) -> None:
     config = folder / ".git/config"
     if not config.parent.exists():
         _copy_template(folder)
-    elif not config.is_file() or _EMAIL not in config.read_text():
+    elif not config.is_file() or "@example.test" not in config.read_text():
         _initialise(folder)
+
+
+def name_the_user_ada(folder: Path) -> None:
+    """Give a repository the identity that approvals show. The last value of a setting counts."""
+    with (folder / ".git/config").open("a") as config:
+        config.write("[user]\n\tname = Ada\n\temail = ada@example.test\n")
 
 
 def _initialise(folder: Path) -> None:
     git(folder, "init")
     git(folder, "config", "user.name", "Test")
-    git(folder, "config", "user.email", _EMAIL)
+    git(folder, "config", "user.email", "test@example.test")
 
 
 def _copy_template(folder: Path) -> None:

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import gc
 import io
 import locale
 import logging
@@ -105,12 +106,14 @@ def _open_writer(fd: int, *, errors: str) -> io.TextIOWrapper:
 
 @contextlib.contextmanager
 def _restore_process_state() -> Iterator[None]:
-    mask, arguments = os.umask(0o022), sys.argv
+    # The TUI makes the garbage collector run often, which would slow down every later test.
+    mask, arguments, thresholds = os.umask(0o022), sys.argv, gc.get_threshold()
     try:
         yield
     finally:
         os.umask(mask)
         sys.argv = arguments
+        gc.set_threshold(*thresholds)
 
 
 @contextlib.contextmanager

@@ -104,6 +104,7 @@ def add_unused_entry(team, root):
     team.project.write({f"{root}/{LOCK_FILE}": team.project.render("old") + "\n" + gadget})
 
 
+@pytest.mark.each_once
 @pytest.mark.parametrize("count", [1, 4])
 @pytest.mark.parametrize("edit", [plant_hash, require_new_version, add_unused_entry])
 def test_command_repairs_only_the_affected_roots(project, edit, count):

@@ -146,7 +146,7 @@ def sign_again(bump: WideBump, key_maker, key=None, *, version=NEW, **changes) -
 
 
 def drop_required_platform(bump: WideBump, key_maker) -> None:
-    sign_again(bump, key_maker, packages={name: bump.new.packages[name] for name in without(REQUIRED)})
+    sign_again(bump, key_maker, packages={name: item for name, item in bump.new.packages.items() if name != REQUIRED})
     bump.lock(platforms=without(REQUIRED))
 
 
@@ -181,7 +181,7 @@ def old_h1(bump: WideBump) -> str:
 
 FAULTS = {
     "planted zh": lambda bump, _: bump.lock(PLANTED_ZH),
-    "15th h1": lambda bump, _: bump.lock(PLANTED_H1),
+    "one h1 too many": lambda bump, _: bump.lock(PLANTED_H1),
     "hash of an unknown scheme": lambda bump, _: bump.lock("h9:" + "A" * 43 + "="),
     "false h1 for this machine": lambda bump, _: bump.lock(PLANTED_H1, platforms=without(OWN)),
     "false h1 for a required platform": lambda bump, _: bump.lock(PLANTED_H1, platforms=without(REQUIRED)),
@@ -219,15 +219,15 @@ LEFT_TO_CI_IF_NO_H1_IS_REPORTED = {"false h1 for a required platform", "false h1
 
 @pytest.mark.parametrize("reports_h1", [True, False])
 @pytest.mark.parametrize("fault", FAULTS)
-def test_only_the_listed_faults_are_left_to_ci(compared_mirror, key_maker, fault, reports_h1):
-    bump = WideBump.create(compared_mirror, reports_h1=reports_h1)
+def test_only_the_listed_faults_are_left_to_ci(narrow_mirror, key_maker, fault, reports_h1):
+    bump = WideBump.create(narrow_mirror, reports_h1=reports_h1)
     FAULTS[fault](bump, key_maker)
     plain = bump.run_hook(expected=None)
     deferring = bump.run_hook(DEFER, expected=None)
 
     assert plain.code in {1, 3}
     if fault in LEFT_TO_CI or (fault in LEFT_TO_CI_IF_NO_H1_IS_REPORTED and not reports_h1):
-        assert (deferring.code, count_left_to_ci(deferring.out)) == (0, OTHERS)
+        assert (deferring.code, count_left_to_ci(deferring.out)) == (0, len(narrow_mirror.platforms) - 1)
     else:
         assert deferring.code == plain.code
         assert set(list_codes(deferring.out)) <= set(list_codes(plain.out))

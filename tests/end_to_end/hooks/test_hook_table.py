@@ -25,6 +25,7 @@ OUTCOMES = {
     "tell": {"warns", "blocks"},
     "block": {"blocks"},
 }
+OBJECTIONS = ("warn", "tell", "block")
 FIX_HOOK_FLOWS = (
     "merge main",
     "merge colleague",
@@ -66,11 +67,13 @@ def assert_answer(project: Project, flow: str, event: str, answer: str, hook_id:
     assert name_outcome(history, run) in expected, run.text
 
 
+@pytest.mark.each_once(answer=OBJECTIONS)
 @pytest.mark.parametrize(("flow", "event", "answer"), CELLS)
 def test_check_hook(project: Project, flow: str, event: str, answer: str) -> None:
     assert_answer(project, flow, event, answer, "lockwarden")
 
 
+@pytest.mark.each_once(answer=OBJECTIONS)
 @pytest.mark.parametrize(("flow", "event", "answer"), [cell for cell in CELLS if cell[0] in FIX_HOOK_FLOWS])
 def test_fix_hook(project: Project, flow: str, event: str, answer: str) -> None:
     assert_answer(project, flow, event, answer, "lockwarden-fix")

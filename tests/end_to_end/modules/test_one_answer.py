@@ -283,6 +283,6 @@ def test_every_way_in_gives_the_answer_of_ci(module_team, prepare, ci, differenc
         "ci": summarize(module_team.run_ci()),
         "check": summarize(module_team.run("check", "--modules", "--base=main", "--format=json")),
         "modules": summarize(module_team.run("modules", "--resolve", "--base=main", "--format=json")),
-        "tui": module_team.run_tui("r"),
+        "tui": module_team.query_in_tui_state(),
     }
     assert answers == dict.fromkeys(answers, ci) | {column: answer for column, (answer, _) in differences.items()}

@@ -11,7 +11,7 @@ from end_to_end.support.ci.ci_action import ROOT
 from tiers import QUICK_TESTS
 
 TABLE = """
-@pytest.mark.pairwise(case=[0])
+@pytest.mark.{marker}(case=[0])
 @pytest.mark.parametrize("case", range(4))
 @pytest.mark.parametrize("source", range(3))
 @pytest.mark.parametrize("writer", range(3))"""
@@ -34,8 +34,8 @@ def test_marker_may_hide_a_case_but_not_a_function(tmp_path):
     assert run_pytest(tmp_path, seeds.format("")) == pytest.ExitCode.USAGE_ERROR
 
 
-def run_table(directory, **variables):
-    assert run_pytest(directory, TABLE, LOGGING_TEST, **variables) == pytest.ExitCode.OK
+def run_table(directory, marker, **variables):
+    assert run_pytest(directory, TABLE.format(marker=marker), LOGGING_TEST, **variables) == pytest.ExitCode.OK
     return {tuple(map(int, line.split())) for line in (directory / "cases").read_text().splitlines()}
 
 
@@ -45,11 +45,18 @@ def list_pairs(cases):
 
 def test_pairwise_table_keeps_every_pair_and_every_hostile_case(tmp_path):
     whole = set(product(range(4), range(3), range(3)))
-    thinned = run_table(tmp_path)
+    thinned = run_table(tmp_path, "pairwise")
     assert len(thinned) < 24
     assert list_pairs(thinned) == list_pairs(whole)
     assert thinned >= {case for case in whole if case[0] == 0}
-    assert run_table(tmp_path, HYPOTHESIS_PROFILE="thorough") == whole
+    assert run_table(tmp_path, "pairwise", HYPOTHESIS_PROFILE="thorough") == whole
+
+
+def test_table_of_variations_keeps_every_hostile_case_and_uses_each_value_in_an_honest_one(tmp_path):
+    thinned = run_table(tmp_path, "each_once")
+    honest = {case for case in thinned if case[0] != 0}
+    assert thinned - honest == set(product([0], range(3), range(3)))
+    assert [sorted(values) for values in zip(*honest, strict=True)] == [[1, 2, 3], [0, 1, 2], [0, 1, 2]]
 
 
 def test_missing_tool_fails_only_in_ci(tmp_path):

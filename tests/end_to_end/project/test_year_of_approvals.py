@@ -203,7 +203,10 @@ class Year:
         assert len(company.run_text("check").out.splitlines()) <= 24
 
 
-@pytest.mark.parametrize(("layout", "is_signed"), [(NETWORK, False), (PACKED, True)])
+# The year behind an OCI mirror has unsigned approvals too.
+@pytest.mark.parametrize(
+    ("layout", "is_signed"), [(PACKED, True), pytest.param(NETWORK, False, marks=pytest.mark.thorough)]
+)
 def test_approvals_keep_working_for_a_year(company, tmp_path, layout, is_signed):
     require_terraform()
     company.start(*PROVIDERS, layout=layout)

@@ -12,9 +12,7 @@ from end_to_end.support.repositories.fix_project import (
     render_rule,
     require_widget,
 )
-from fakes.driver import Driver, drive
-
-from lockwarden.tui.app import LockwardenApp
+from end_to_end.support.tui.tui_state import audit_in_tui_state
 
 pytestmark = pytest.mark.for_coverage
 
@@ -127,9 +125,6 @@ def test_every_command_uses_the_same_plan(project: Project) -> None:
         for root, code in {".": 0, "tofu": 0, "mirrored": 1}.items():
             project.lockwarden.run(command, root, "--platform=all", folder=project.directory, expected=code)
 
-    async def scenario(driver: Driver) -> None:
-        sessions = driver.app.files.sessions.items()
-        codes = {path.parent.name: session.get_exit_code(path) for path, session in sessions}
-        assert codes == {"project": 0, "tofu": 0, "mirrored": 1}
-
-    drive(LockwardenApp(project.build_setup(world, ".", "tofu", "mirrored", platform=("all",))), scenario)
+    files = audit_in_tui_state(project.build_setup(world, ".", "tofu", "mirrored", platform=("all",)))
+    codes = {path.parent.name: session.get_exit_code(path) for path, session in files.sessions.items()}
+    assert codes == {"project": 0, "tofu": 0, "mirrored": 1}

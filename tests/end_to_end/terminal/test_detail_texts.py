@@ -15,12 +15,10 @@ def test_only_the_rebuilt_package_is_called_unsigned(project: Project) -> None:
     rebuilt = project.releases["linux replaced"].packages[LINUX]
     repository.lock("network", "old", PLANTED_H1)
 
-    async def scenario(d: Driver) -> None:
-        unsigned = {row.hash.text for row in d.provider.rows if describe_unsigned_package(d.provider, row)}
-        assert unsigned == {rebuilt.h1, rebuilt.zh}
-        assert "mirror.example.test's package differs" in [concern.phrase for concern in d.view.concerns]
-
-    repository.open(scenario, source=("direct", MIRROR_URL))
+    view = repository.audit(source=("direct", MIRROR_URL))
+    unsigned = {row.hash.text for row in view.provider.rows if describe_unsigned_package(view.provider, row)}
+    assert unsigned == {rebuilt.h1, rebuilt.zh}
+    assert "mirror.example.test's package differs" in [concern.phrase for concern in view.concerns]
 
 
 def test_release_from_a_mirror_does_not_read_as_unsigned(project: Project) -> None:

@@ -157,22 +157,19 @@ def test_mismatch_on_an_unused_platform_stays_open_after_an_approval(project: Pr
     repository.git("add", POLICY)
     repository.git("commit", "-m", "Save the sources")
 
-    async def after_an_approval(d: Driver) -> None:
-        approved = ApprovedHash((d.app.files.current,), d.provider.address, min(d.provider.entry.hash_set))
-        files = replace(d.app.files, history=(Write(name="the approval", files=(), approved=approved),))
-        finish = OverviewBuilder().build(files).finish
-        assert finish.commands
-        assert not finish.is_solved
-        _, warning = state_commit_verdict(files).to_review
-        assert "acme/widget 1.1.0" in warning
+    view = repository.audit()
+    approved = ApprovedHash((view.files.current,), view.provider.address, min(view.provider.entry.hash_set))
+    files = replace(view.files, history=(Write(name="the approval", files=(), approved=approved),))
+    finish = OverviewBuilder().build(files).finish
+    assert finish.commands
+    assert not finish.is_solved
+    _, warning = state_commit_verdict(files).to_review
+    assert "acme/widget 1.1.0" in warning
 
-    async def without_a_change(d: Driver) -> None:
-        _, warning = state_commit_verdict(d.app.files).to_review
-        assert "acme/widget 1.1.0" in warning
-
-    repository.open(after_an_approval)
+    # Without a change, the warning stays.
     repository.git("commit", "-am", "Upgrade")
-    repository.open(without_a_change)
+    _, warning = state_commit_verdict(repository.audit().files).to_review
+    assert "acme/widget 1.1.0" in warning
 
 
 def test_header_counts_a_remaining_error_at_any_width(project: Project) -> None:

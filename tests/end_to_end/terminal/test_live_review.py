@@ -1,5 +1,6 @@
 """The TUI shows the whole change, and follows the files while it is open."""
 
+import asyncio
 from pathlib import Path
 
 import pytest
@@ -263,13 +264,9 @@ def test_new_lock_file_is_marked_if_the_policy_of_head_rejects_it(repository: Li
     repository.lock("storage", "new, other key")
     repository.delete(POLICY)
 
-    async def scenario(d: Driver) -> None:
-        marked = {
-            str(path) for path, root in d.view.overview.roots.items() if root.is_root and root.attention.is_problem
-        }
-        assert marked == await repository.list_rejected("HEAD") == {f"storage/{LOCK_FILE}"}
-
-    repository.open(scenario)
+    roots = repository.audit().overview.roots
+    marked = {str(path) for path, root in roots.items() if root.is_root and root.attention.is_problem}
+    assert marked == asyncio.run(repository.list_rejected("HEAD")) == {f"storage/{LOCK_FILE}"}
 
 
 def test_unchanged_entry_is_marked_once_audited_if_only_the_policy_of_head_rejects_it(
@@ -279,15 +276,12 @@ def test_unchanged_entry_is_marked_once_audited_if_only_the_policy_of_head_rejec
     repository.project.commit()
     repository.pin("old", "new, other key")
 
-    async def scenario(d: Driver) -> None:
-        roots = d.view.overview.roots
-        marked = {str(path) for path in (BILLING, NETWORK) if roots[path].attention is Attention.WARNING}
-        assert marked == await repository.list_rejected("HEAD") == {str(BILLING), str(NETWORK)}
+    view = repository.audit()
+    marked = {str(path) for path in (BILLING, NETWORK) if view.overview.roots[path].attention is Attention.WARNING}
+    assert marked == asyncio.run(repository.list_rejected("HEAD")) == {str(BILLING), str(NETWORK)}
 
-        pending = build_view(restart_audit(d.app.files)).overview.roots[BILLING]
-        assert pending.attention is Attention.PENDING
-
-    repository.open(scenario)
+    pending = build_view(restart_audit(view.files)).overview.roots[BILLING]
+    assert pending.attention is Attention.PENDING
 
 
 def test_reload_selects_a_new_problem_or_change_unless_a_decision_is_under_way(repository: LiveRepository) -> None:

@@ -9,7 +9,7 @@ from end_to_end.support.mirrors.compared_mirror import ADDRESS, NAME
 from end_to_end.support.repositories.fix_project import render_rule
 from end_to_end.support.tui.company_review import open_review, read_records
 from end_to_end.support.tui.hint_following import approve, confirm, follow
-from fakes.git_commands import git
+from fakes.git_commands import git, name_the_user_ada
 
 from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.mirrors.preview import MirrorPreviewScreen
@@ -22,14 +22,13 @@ COMMON = (LINUX, DARWIN, WINDOWS, "linux_arm64", "darwin_amd64")
 
 
 @pytest.fixture
-def mirror(compared_mirror):
+def mirror(narrow_mirror):
     """The mirror has its own build for Linux."""
-    compared_mirror.patch(LINUX)
-    compared_mirror.serve()
-    compared_mirror.project.commit()
-    git(compared_mirror.project.directory, "config", "user.name", "Ada")
-    git(compared_mirror.project.directory, "config", "user.email", "ada@example.test")
-    return compared_mirror
+    narrow_mirror.patch(LINUX)
+    narrow_mirror.serve()
+    narrow_mirror.project.commit()
+    name_the_user_ada(narrow_mirror.project.directory)
+    return narrow_mirror
 
 
 async def enter_url(d, mirror):

@@ -7,7 +7,7 @@ from end_to_end.support.mirrors.compared_mirror import ADDRESS, LISTED, PLATFORM
 from end_to_end.support.repositories.fix_project import render_rule
 from end_to_end.support.tui.company_review import open_review
 from end_to_end.support.tui.hint_following import approve
-from fakes.git_commands import git
+from fakes.git_commands import name_the_user_ada
 
 from lockwarden.core.values import ProviderAddress
 from lockwarden.demo.world import Response
@@ -37,8 +37,7 @@ def test_approval_of_one_build_locks_only_used_and_common_platforms(compared_mir
     mirror.serve()
     mirror.lock(platforms=(LINUX, RARE))
     mirror.project.commit()
-    git(mirror.project.directory, "config", "user.name", "Ada")
-    git(mirror.project.directory, "config", "user.email", "ada@example.test")
+    name_the_user_ada(mirror.project.directory)
 
     async def scenario(d):
         await compare_whole_mirror(d, mirror)

@@ -9,7 +9,7 @@ from end_to_end.support.mirrors.company import NEW, OCI, OLD, PACKED, POLICY, UN
 from end_to_end.support.mirrors.compared_mirror import LISTED, NAME, PLATFORMS
 from end_to_end.support.tui.company_review import give_reason, open_review, read_records
 from end_to_end.support.tui.hint_following import approve, confirm
-from fakes.git_commands import git
+from fakes.git_commands import name_the_user_ada
 
 from lockwarden.core.review.mirrors.comparison import MirrorStatus
 from lockwarden.core.values import ProblemCode
@@ -33,8 +33,7 @@ def create_roots(mirror, *added):
     project.lock_file.unlink()
     (project.directory / "main.tf").unlink()
     project.commit()
-    git(project.directory, "config", "user.name", "Ada")
-    git(project.directory, "config", "user.email", "ada@example.test")
+    name_the_user_ada(project.directory)
     mirror.lock(*added, platforms=(LINUX,), root="dev")
 
 
@@ -70,10 +69,11 @@ async def add_source(d, location):
     await press(d, "enter", "r")
 
 
+@pytest.mark.each_once
 @pytest.mark.parametrize("kind", [LISTED, PACKED, OCI])
 @pytest.mark.parametrize("route", ["search", "option", "sources screen", "configured", "configured beside direct"])
-def test_every_route_writes_the_same_hashes_and_approvals(compared_mirror, kind, route):
-    mirror, flags = compared_mirror, {}
+def test_every_route_writes_the_same_hashes_and_approvals(narrow_mirror, kind, route):
+    mirror, flags = narrow_mirror, {}
     mirror.kind = kind
     mirror.patch(LINUX)
     build = mirror.packages[OLD][LINUX]
@@ -113,8 +113,8 @@ def test_every_route_writes_the_same_hashes_and_approvals(compared_mirror, kind,
 
 
 @pytest.mark.parametrize("platforms", [(), ("auto", DARWIN)], ids=["automatic", "chosen"])
-def test_search_selects_only_the_locked_build(compared_mirror, platforms):
-    mirror = compared_mirror
+def test_search_selects_only_the_locked_build(narrow_mirror, platforms):
+    mirror = narrow_mirror
     mirror.patch(RARE, "solaris_amd64")
     build = mirror.packages[OLD][RARE]
     create_roots(mirror, build.h1, PLANTED)
@@ -130,8 +130,8 @@ def test_search_selects_only_the_locked_build(compared_mirror, platforms):
     assert [set(map(str, record.hashes)) for record in read_records(mirror)] == [set(build.hashes)]
 
 
-def test_search_does_not_select_a_swapped_package_of_a_locked_platform(compared_mirror):
-    mirror = compared_mirror
+def test_search_does_not_select_a_swapped_package_of_a_locked_platform(narrow_mirror):
+    mirror = narrow_mirror
     mirror.patch(LINUX, DARWIN)
     create_roots(mirror)
     mirror.lock(mirror.packages[OLD][LINUX].h1, platforms=(LINUX, DARWIN), root="dev")
@@ -161,8 +161,8 @@ def test_search_downloads_one_release(compared_mirror):
 
 
 @pytest.mark.parametrize("kind", [LISTED, PACKED, UNPACKED, OCI])
-def test_planted_hash_selects_nothing_until_the_user_asks_for_the_whole_mirror(compared_mirror, kind):
-    mirror = compared_mirror
+def test_planted_hash_selects_nothing_until_the_user_asks_for_the_whole_mirror(narrow_mirror, kind):
+    mirror = narrow_mirror
     mirror.kind = kind
     mirror.patch(LINUX)
     create_roots(mirror, PLANTED)
@@ -173,14 +173,14 @@ def test_planted_hash_selects_nothing_until_the_user_asks_for_the_whole_mirror(c
         assert "press enter to review the whole mirror" in d.prose
         assert not d.screen.compared.packages
         await press(d, "enter")
-        assert (d.screen.compared.subject, len(d.screen.compared.packages)) == (None, 2 * len(PLATFORMS))
+        assert (d.screen.compared.subject, len(d.screen.compared.packages)) == (None, 2 * len(mirror.platforms))
         assert ABSENT in d.prose
 
     open_review(mirror, scenario, *ROOTS)
 
 
-def test_build_that_was_uploaded_after_the_search_is_not_called_absent(compared_mirror):
-    mirror = compared_mirror
+def test_build_that_was_uploaded_after_the_search_is_not_called_absent(narrow_mirror):
+    mirror = narrow_mirror
     create_roots(mirror, build_package(NAME, OLD, LINUX, "patched").h1)
 
     async def scenario(d):
@@ -195,8 +195,8 @@ def test_build_that_was_uploaded_after_the_search_is_not_called_absent(compared_
     open_review(mirror, scenario, *ROOTS)
 
 
-def test_archive_that_was_overwritten_after_the_search_is_not_called_identical(compared_mirror):
-    mirror = compared_mirror
+def test_archive_that_was_overwritten_after_the_search_is_not_called_identical(narrow_mirror):
+    mirror = narrow_mirror
     build = build_package(NAME, OLD, LINUX, "patched")
     create_roots(mirror, build.h1)
 
@@ -206,13 +206,13 @@ def test_archive_that_was_overwritten_after_the_search_is_not_called_identical(c
         mirror.overwritten = {mirror.packages[OLD][LINUX].archive: build.archive}
         await press(d, "enter")
         identical = [package for package in d.screen.compared.packages if package.status is MirrorStatus.IDENTICAL]
-        assert len(identical) == 2 * len(PLATFORMS) - 1
+        assert len(identical) == 2 * len(mirror.platforms) - 1
 
     open_review(mirror, scenario, *ROOTS)
 
 
-def test_another_mirror_is_searched_too(compared_mirror, tmp_path):
-    mirror = compared_mirror
+def test_another_mirror_is_searched_too(narrow_mirror, tmp_path):
+    mirror = narrow_mirror
     mirror.patch(LINUX)
     create_roots(mirror, mirror.packages[OLD][LINUX].h1)
     (tmp_path / "empty").mkdir()
@@ -230,11 +230,12 @@ def test_another_mirror_is_searched_too(compared_mirror, tmp_path):
     open_review(mirror, scenario, *ROOTS)
 
 
+@pytest.mark.pairwise
 @pytest.mark.parametrize("kind", [LISTED, OCI])
 @pytest.mark.parametrize("fault", ["login", "package"])
 @pytest.mark.parametrize("recovers", [True, False])
-def test_failed_request_leaves_the_search_incomplete(compared_mirror, kind, fault, recovers):
-    mirror = compared_mirror
+def test_failed_request_leaves_the_search_incomplete(narrow_mirror, kind, fault, recovers):
+    mirror = narrow_mirror
     mirror.kind = kind
     mirror.patch(LINUX)
     build = mirror.packages[OLD][LINUX]
@@ -262,8 +263,8 @@ def test_failed_request_leaves_the_search_incomplete(compared_mirror, kind, faul
     open_review(mirror, scenario, *ROOTS)
 
 
-def test_preview_does_not_call_a_build_for_an_extra_platform_unchecked(compared_mirror):
-    mirror = compared_mirror
+def test_preview_does_not_call_a_build_for_an_extra_platform_unchecked(narrow_mirror):
+    mirror = narrow_mirror
     mirror.kind = OCI  # The approval adds the build's `zh`, so the preview has a diff.
     mirror.patch("linux_riscv64")
     build = mirror.packages[OLD]["linux_riscv64"]
@@ -283,8 +284,8 @@ def test_preview_does_not_call_a_build_for_an_extra_platform_unchecked(compared_
 
 
 @pytest.mark.parametrize("kind", [LISTED, UNPACKED])
-def test_identical_packages_can_be_locked_once_the_build_is_approved(compared_mirror, kind):
-    mirror = compared_mirror
+def test_identical_packages_can_be_locked_once_the_build_is_approved(narrow_mirror, kind):
+    mirror = narrow_mirror
     mirror.kind = kind
     mirror.patch(LINUX)
     create_roots(mirror)
@@ -292,7 +293,7 @@ def test_identical_packages_can_be_locked_once_the_build_is_approved(compared_mi
     entry = render_entry(mirror.releases[OLD], [packages[LINUX].h1])
     mirror.project.write({f"{root}/{LOCK_FILE}": render_header("tofu") + entry for root in ("dev", "prod")})
     mirror.project.commit()
-    others = len(PLATFORMS) - 1
+    others = len(mirror.platforms) - 1
 
     async def scenario(d):
         await search(d, mirror.source)
@@ -313,8 +314,8 @@ def test_identical_packages_can_be_locked_once_the_build_is_approved(compared_mi
     assert packages[DARWIN].h1 in read_hashes(mirror)["dev"] & read_hashes(mirror)["prod"]
 
 
-def test_lock_file_that_changes_during_the_preview_is_not_overwritten(compared_mirror):
-    mirror = compared_mirror
+def test_lock_file_that_changes_during_the_preview_is_not_overwritten(narrow_mirror):
+    mirror = narrow_mirror
     mirror.kind = OCI
     mirror.patch(LINUX)
     create_roots(mirror, mirror.packages[OLD][LINUX].h1)

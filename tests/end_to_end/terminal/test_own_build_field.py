@@ -8,7 +8,7 @@ from builders.versioned_releases import DARWIN, LINUX, WINDOWS
 from end_to_end.support.mirrors.company import OLD
 from end_to_end.support.tui.company_review import open_review
 from end_to_end.support.tui.hint_following import confirm
-from fakes.git_commands import git
+from fakes.git_commands import name_the_user_ada
 
 from lockwarden.tui.mirrors.preview import MirrorPreviewScreen
 from lockwarden.tui.mirrors.reason import MirrorReasonScreen
@@ -23,8 +23,7 @@ def mirror(compared_mirror):
     compared_mirror.serve()
     compared_mirror.lock(platforms=PATCHED)
     compared_mirror.project.commit()
-    git(compared_mirror.project.directory, "config", "user.name", "Ada")
-    git(compared_mirror.project.directory, "config", "user.email", "ada@example.test")
+    name_the_user_ada(compared_mirror.project.directory)
     return compared_mirror
 
 

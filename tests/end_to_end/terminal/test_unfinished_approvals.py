@@ -16,6 +16,7 @@ STEP = "lock the approved build"
 SOURCES = ("direct", MIRROR_URL)
 
 
+@pytest.mark.each_once
 @pytest.mark.parametrize("room", [1, 2], ids=["no lock file", "one lock file"])
 @pytest.mark.parametrize(
     ("copy", "flags"),

@@ -111,9 +111,12 @@ class Typist:
         self.before(kind, start)
 
 
-@pytest.mark.parametrize("accident", ["early y", "early enter", "word in progress", "search", "held key"])
+# The first accident happens before the dialog opens, and the second while it is open. One session has room for both.
+@pytest.mark.parametrize(
+    ("accident", "later_accident"), [("early y", "search"), ("early enter", "held key"), ("word in progress", None)]
+)
 @pytest.mark.parametrize("name", DIALOGS)
-def test_only_a_deliberate_answer_writes(project, disk, monkeypatch, name, accident):
+def test_only_a_deliberate_answer_writes(project, disk, monkeypatch, name, accident, later_accident):
     prepare, steps, kind, answer = DIALOGS[name]
 
     async def scenario(d):
@@ -121,7 +124,7 @@ def test_only_a_deliberate_answer_writes(project, disk, monkeypatch, name, accid
         before, typist = disk.read(), Typist(d, monkeypatch)
         if accident == "word in progress":
             typist.start_word(kind)
-        elif accident.startswith("early "):
+        else:
             typist.type_ahead(kind, accident.removeprefix("early "))
         await take_steps(d, steps[-1:])
         if (name, accident) == ("save a key", "word in progress"):
@@ -137,9 +140,13 @@ def test_only_a_deliberate_answer_writes(project, disk, monkeypatch, name, accid
             await d.settle()
             assert not d.shows(kind)
             await take_steps(d, choose_steps_to_repeat(name))
-        if accident == "search":
+        await d.settle()
+        assert d.shows(kind)
+        assert disk.read() == before
+
+        if later_accident == "search":
             d.hit("slash", *"registry", "down")
-        elif accident == "held key":
+        elif later_accident == "held key":
             guard_held_keys(d, monkeypatch)
             send_at(d, answer, -0.01, *HELD)
         await d.settle()
@@ -148,7 +155,7 @@ def test_only_a_deliberate_answer_writes(project, disk, monkeypatch, name, accid
 
         if kind is ExportScreen:
             await d.fill("report.md")
-        if accident == "held key":
+        if later_accident == "held key":
             send_at(d, answer, AFTER_A_LOOK)
         else:
             await d.press(answer)

@@ -145,6 +145,7 @@ def test_writer_beside_a_second_root(project: Project, case, scheme, source, is_
         assert is_selected or outcome.exit_code == 0
 
 
+@pytest.mark.each_once(case=["replaced"])
 @pytest.mark.needs("terraform")
 @pytest.mark.parametrize(("scheme", "source"), SETTINGS)
 @pytest.mark.parametrize("case", ["replaced", *HONEST])

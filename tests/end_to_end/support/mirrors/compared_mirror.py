@@ -49,11 +49,21 @@ _ARCHITECTURES = {
     "windows": ("386", "amd64"),
 }
 PLATFORMS = tuple(f"{system}_{name}" for system, names in _ARCHITECTURES.items() for name in names)
+FEW_PLATFORMS = (
+    "darwin_amd64",
+    "darwin_arm64",
+    "freebsd_arm",
+    "linux_amd64",
+    "linux_arm64",
+    "solaris_amd64",
+    "windows_amd64",
+)
+"""The five common platforms, and two rare ones."""
 
 
-def make_wide_releases(key_maker):
+def make_releases_for(key_maker, platforms):
     key = make_key(key_maker, "publisher")
-    return {version: make_release(key_maker, key, ADDRESS, version, platforms=PLATFORMS) for version in (OLD, NEW)}
+    return {version: make_release(key_maker, key, ADDRESS, version, platforms=platforms) for version in (OLD, NEW)}
 
 
 class Downloads(NamedTuple):
@@ -80,6 +90,10 @@ class ComparedMirror:
     def __post_init__(self):
         self.packages = {version: dict(release.packages) for version, release in self.releases.items()}
         self.lock()
+
+    @property
+    def platforms(self):
+        return tuple(self.releases[OLD].packages)
 
     @property
     def source(self):

@@ -1,5 +1,6 @@
 """A repository with the roots `dev` and `prod`, a module registry, and every way to check the module lock."""
 
+import asyncio
 import json
 import re
 import shutil
@@ -21,6 +22,7 @@ from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.review.modules.rules.findings import collect_module_findings, compute_module_exit_code
 from lockwarden.demo.world import Response
+from lockwarden.tui.state import modules as transitions
 
 JSON_HEADERS = (("Content-Type", "application/json"),)
 FROM_CHANGE = "approvals {\n  from_change = true\n}\n"
@@ -170,7 +172,6 @@ class ModuleTeam:
 
     def run_tui(self, *keys, base="main"):
         """Press the keys on the modules screen of `dev`, and summarize what it then lists."""
-        options = AuditOptions(sources=(), platforms=PlatformChoice(requested=frozenset())).with_base(base)
         apps = []
 
         async def scenario(d):
@@ -180,12 +181,34 @@ class ModuleTeam:
                 await d.settle()
 
         def run():
-            files = ModuleFilesOnDisk(options, build_guarded_runtime(options, ["dev"]))
-            apps.append(modules_app(self.top / "dev", files, base=base))
+            apps.append(modules_app(self.top / "dev", _open_module_files(base), base=base))
             return drive(apps[0], scenario)
 
         run_in_process(run, folder=self.top, environment=self.lockwarden.environment)
-        listing = apps[0].modules.listing
-        assert len({listed.key for listed in listing.calls}) == len(listing.calls)
-        findings = [finding for listed in listing.calls for finding in collect_module_findings(listed)]
-        return compute_module_exit_code([listing]), {item.code for item in findings if item.severity != "note"}
+        return _summarize_listing(apps[0].modules.listing)
+
+    def query_in_tui_state(self):
+        """Summarize what the modules screen of `dev` lists after a query, without starting the app."""
+        directory, listings = self.top / "dev", []
+
+        def run():
+            files = _open_module_files("main")
+            state = transitions.start_loading(directory, "main")
+            state = transitions.apply_loaded(state, files.read(directory, base=state.base, previous=state.listing))
+            resolved = asyncio.run(files.resolve(state.loaded, lambda *_: None))
+            listings.append(transitions.apply_resolutions(state, resolved).listing)
+            return 0
+
+        run_in_process(run, folder=self.top, environment=self.lockwarden.environment)
+        return _summarize_listing(listings[0])
+
+
+def _open_module_files(base):
+    options = AuditOptions(sources=(), platforms=PlatformChoice(requested=frozenset())).with_base(base)
+    return ModuleFilesOnDisk(options, build_guarded_runtime(options, ["dev"]))
+
+
+def _summarize_listing(listing):
+    assert len({listed.key for listed in listing.calls}) == len(listing.calls)
+    findings = [finding for listed in listing.calls for finding in collect_module_findings(listed)]
+    return compute_module_exit_code([listing]), {item.code for item in findings if item.severity != "note"}

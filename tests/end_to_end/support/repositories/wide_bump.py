@@ -60,7 +60,8 @@ class WideBump:
 
     def lock(self, *extra: str, platforms=PLATFORMS, version: str = NEW, root: str = "dev", constraint: str = ""):
         release = self.mirror.releases[version]
-        text = render_header("tofu") + render_entry(release, [*list_hashes(release, platforms), *extra])
+        published = [platform for platform in platforms if platform in self.mirror.platforms]
+        text = render_header("tofu") + render_entry(release, [*list_hashes(release, published), *extra])
         self.team.project.write({f"{root}/{LOCK_FILE}": text, f"{root}/main.tf": require_widget(constraint) + BACKEND})
 
     def commit_policy(self, text: str) -> None:

@@ -5,6 +5,7 @@ import re
 from end_to_end.support.repositories.fix_project import Project, render_rule
 from end_to_end.support.tui.live_review import POLICY, LiveRepository
 from fakes.driver import Driver
+from fakes.git_commands import name_the_user_ada
 
 from lockwarden.tui.mirrors.screen import MirrorScreen
 from lockwarden.tui.review.screen import ReviewScreen
@@ -16,8 +17,7 @@ def open_repository(project: Project, *releases: str, pinned: str = "", policy: 
     """Commit two roots that lock the release "old", and their policy."""
     repository = LiveRepository.create(project, *releases)
     repository.world = project.publish(*releases, **served)
-    repository.git("config", "user.name", "Ada")
-    repository.git("config", "user.email", "ada@example.test")
+    name_the_user_ada(project.directory)
     if pinned:
         repository.pin(pinned)
         policy += (project.directory / POLICY).read_text()

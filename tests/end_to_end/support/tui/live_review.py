@@ -8,12 +8,15 @@ from dataclasses import dataclass
 
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.support.repositories.fix_project import ADDRESS, Project, require_widget
+from end_to_end.support.tui.tui_state import audit_in_tui_state
 from fakes.driver import Driver, Scenario, drive
 from fakes.git_commands import git
+from fakes.repositories import build_view
 from msgspec.structs import replace
 
 from lockwarden.demo.world import World
 from lockwarden.tui.app import LockwardenApp
+from lockwarden.tui.state.view import View
 
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 POLICY = ".lockwarden.hcl"
@@ -67,6 +70,11 @@ class LiveRepository:
         with chdir(self.project.directory / directory):
             setup = self.project.build_setup(self.world, paths=(".",), base=base or None, **flags)
             return drive(LockwardenApp(replace(setup, reaction_seconds=0)), scenario, size=size)
+
+    def audit(self, **flags) -> View:
+        """Return what the TUI shows once its audit has finished, without starting the app."""
+        with chdir(self.project.directory):
+            return build_view(audit_in_tui_state(self.project.build_setup(self.world, paths=(".",), **flags)))
 
     async def run_check(self, base: str) -> tuple[int, str, str]:
         """Return the exit code of `check`, and the label and the counts of its last line.
