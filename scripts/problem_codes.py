@@ -39,7 +39,7 @@ def _render_index() -> Iterator[str]:
 
 def _render_topic(title: str) -> Iterator[str]:
     yield f"# {title}\n"
-    yield "See [Problem codes](../problem-codes.md) for the other topics and the exit codes.\n"
+    yield "See [Problem codes](../problem-codes.md) for the other topics.\n"
     for code, problem in sorted(PROBLEM_CATEGORIES[title].items()):
         yield from (f"{paragraph}\n" for paragraph in _render_problem(code, problem))
 
