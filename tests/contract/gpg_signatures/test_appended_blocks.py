@@ -75,7 +75,7 @@ def test_later_copy_adds_its_newer_self_signature(gpg_program, tmp_path):
 
 
 @pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be"])
-@pytest.mark.parametrize("appended", [block(REVOCATION), "\ufeff" + block(REVOCATION)])
+@pytest.mark.parametrize("appended", [block(REVOCATION), "\ufeff" + block(REVOCATION)], ids=["plain", "BOM"])
 def test_file_from_powershell_is_read_whole(encoding, appended, gpg_program, tmp_path):
     data = f"\ufeff\u0915\u0941\u0902\u091c\u0940\n{FIRST}{appended}".replace("\n", "\r\n").encode(encoding)
     key_file = read_gpg_key(data, environ={"PATH": str(gpg_program.parent)}, directory=tmp_path)
@@ -83,7 +83,11 @@ def test_file_from_powershell_is_read_whole(encoding, appended, gpg_program, tmp
     assert {part.fingerprint for part in key_file.validity if part.revoked} == BOTH
 
 
-@pytest.mark.parametrize("appended", [block(REVOCATION).encode(), b"\n" + block(REVOCATION).encode(), REVOCATION])
+@pytest.mark.parametrize(
+    "appended",
+    [block(REVOCATION).encode(), b"\n" + block(REVOCATION).encode(), REVOCATION],
+    ids=["armoured", "after a newline", "binary"],
+)
 def test_other_encoding_after_utf16_is_reported(appended, gpg_program, tmp_path):
     data = FIRST.encode("utf-16") + appended
     assert read_gpg_key(data, environ={"PATH": str(gpg_program.parent)}, directory=tmp_path).is_partly_read
