@@ -48,6 +48,8 @@ _SCREEN_POLL_INTERVAL: Final = 0.05
 """Reading the screen draws it, which takes time from the work that the test waits for."""
 _ROUNDS: Final = 4
 """One round each for the widget, its screen, the state update and the redraw."""
+_TURNS_OF_A_PAUSE: Final = 6
+"""Enough event loop turns for a worker that a key has started to take its first step."""
 _TURNS_PER_POLL: Final = 4
 _TURNS: Final = 50
 """Maximum event loop turns before falling back to the pilot's slower wait."""
@@ -75,10 +77,12 @@ class Driver:
 
     async def _finish_round(self) -> None:
         """The pilot's pause sends a message to every widget, which is wasted if all of them are idle."""
-        if all(map(_is_idle, self._nodes)):
-            self.screen._on_timer_update()
-        else:
+        if not all(map(_is_idle, self._nodes)):
             await self.pilot.pause(0)
+            return
+        for _ in range(_TURNS_OF_A_PAUSE):
+            await asyncio.sleep(0)
+        self.screen._on_timer_update()
 
     async def _wait_for_held_input(self) -> None:
         """The app keeps later keys outside its message queue until an earlier one is finished."""

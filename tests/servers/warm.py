@@ -8,6 +8,7 @@ import atexit
 import contextlib
 import fcntl
 import os
+import shlex
 import signal
 import socket as sockets
 import subprocess
@@ -116,6 +117,15 @@ def start_forked(
     for reader in readers:
         os.close(reader.write_fd)
     return ForkedProcess(pid=pid, args=argv, _connection=connection, _readers=readers)
+
+
+def install_forked_command(directory: Path) -> Path:
+    """Write a `lockwarden` for shell scripts that uses the fork server. Return its directory, to be put on PATH."""
+    client = shlex.join([sys.executable, "-IS", CLIENT, str(ensure_fork_server())])
+    directory.mkdir(parents=True, exist_ok=True)
+    (directory / "lockwarden").write_text(f'#!/bin/sh\nexec {client} "$@"\n')
+    (directory / "lockwarden").chmod(0o755)
+    return directory
 
 
 @cache

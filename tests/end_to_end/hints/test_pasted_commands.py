@@ -18,6 +18,7 @@ from end_to_end.support.repositories.checkouts import run_shell
 from end_to_end.support.repositories.fix_project import PLANTED_ZH, list_codes, render_rule, require_widget
 from end_to_end.support.repositories.rule_changes import BACKEND, MAIN, POLICY, Team
 from markdown_it import MarkdownIt
+from servers.warm import install_forked_command
 
 CHANGE = ("check", "-r", "--affected-only", f"--base={MAIN}")
 STALE = "envs/stale"
@@ -81,9 +82,10 @@ def assert_every_format_repairs(team, roots):
     for name, texts in advice.items():
         formats_by_commands.setdefault(tuple(find_commands(texts)), []).append(name)
 
+    programs = install_forked_command(team.project.directory.with_name("programs"))
     for commands, formats in formats_by_commands.items():
         assert commands, formats
-        run_shell(team, "\n".join(commands))
+        run_shell(team, "\n".join((f"PATH={shlex.quote(str(programs))}:$PATH", *commands)))
         written = team.git("ls-files", "-z", "--modified", "--others").strip("\0").split("\0")
         assert sorted(written) == sorted(f"{root}/{LOCK_FILE}" for root in roots), formats
         assert list_codes(team.run(*CHANGE).out) == [], formats

@@ -1,4 +1,4 @@
-"""Commands that read hundreds of repositories stay within the default limit of open files on macOS."""
+"""Commands can read more repositories than they may have open files."""
 
 import shutil
 import subprocess
@@ -8,7 +8,9 @@ from end_to_end.support.repositories.fix_project import Project
 from fakes.git_commands import git
 from servers.installed import COMMAND_TIMEOUT, PROGRAM
 
-REPOSITORIES = 300
+OPEN_FILES = 128
+"""Half of the default limit on macOS."""
+REPOSITORIES = 150
 
 
 @pytest.mark.parametrize(
@@ -28,7 +30,7 @@ def test_more_repositories_than_open_files(project: Project, tmp_path, command: 
     for number in range(REPOSITORIES):
         shutil.copytree(project.directory, clones / f"repository-{number}")
 
-    with_limit = ("sh", "-c", 'ulimit -n 256 && exec "$@"', "sh")
+    with_limit = ("sh", "-c", f'ulimit -n {OPEN_FILES} && exec "$@"', "sh")
     result = subprocess.run(
         [*with_limit, PROGRAM, *command],
         cwd=clones,

@@ -16,6 +16,7 @@ from end_to_end.support.repositories.fix_project import LOCK_FILE, Project
 from fakes.git_commands import git
 from servers.gitea import USER, Gitea, running_gitea
 from servers.proxy import Proxy
+from servers.warm import install_forked_command
 
 from lockwarden.demo.keys import KeyMaker
 
@@ -79,6 +80,7 @@ def push_roots(project: Project, gitea: Gitea, configuration: dict) -> None:
 def run_renovate(project: Project, gitea: Gitea) -> dict[str, dict]:
     """Return the open pull requests by branch, and fetch those branches."""
     environment = project.lockwarden.environment
+    programs = install_forked_command(project.directory.with_name("programs"))
     (command,) = RECIPE["postUpgradeTasks"]["commands"]
     settings = {
         "platform": "gitea",
@@ -98,6 +100,7 @@ def run_renovate(project: Project, gitea: Gitea) -> dict[str, dict]:
         cwd=environment["HOME"],
         env={
             **environment,
+            "PATH": f"{programs}:{environment['PATH']}",
             "LOG_LEVEL": "debug",
             "NO_PROXY": "127.0.0.1",
             "NODE_EXTRA_CA_CERTS": environment["SSL_CERT_FILE"],

@@ -11,7 +11,7 @@ from pathlib import Path
 from end_to_end.support.ci.ci_action import OFFLINE_PIP, ROOT
 from end_to_end.support.repositories.fix_project import Project
 from fakes.git_commands import git
-from servers.warm import CLIENT, ensure_fork_server
+from servers.warm import install_forked_command
 
 from lockwarden.demo.world import Response
 
@@ -70,8 +70,7 @@ class Machine:
         }
         self._home = Path(self.environment["HOME"])
 
-        command = shlex.join([sys.executable, "-IS", CLIENT, str(ensure_fork_server())])
-        _write_program(self._programs / "lockwarden", f'exec {command} "$@"')
+        install_forked_command(self._programs)
         _write_program(self._programs / "docker", _DOCKER)
         _write_program(self._programs / "python3", _PYTHON)
         _write_program(self._home / "tool/bin/python", _PYTHON)

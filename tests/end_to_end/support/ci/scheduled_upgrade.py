@@ -1,16 +1,14 @@
 """Run the manual's scheduled upgrade in a new clone, with real Git and a stand-in for `gh`."""
 
 import re
-import shlex
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 from end_to_end.support.ci.ci_action import ROOT
 from end_to_end.support.repositories.fix_project import LOCK_FILE, Project
 from fakes.git_commands import git
-from servers.warm import CLIENT, ensure_fork_server
+from servers.warm import install_forked_command
 
 BRANCH = "upgrade-providers"
 _PAGE = (ROOT / "docs/renovate.md").read_text(encoding="utf-8")
@@ -44,9 +42,7 @@ class UpgradeJob:
         self._programs.mkdir(parents=True)
         self._day = 0
         self.install("gh", _GH)
-        self.install(
-            "lockwarden", f'exec {shlex.join([sys.executable, "-IS", CLIENT, str(ensure_fork_server())])} "$@"'
-        )
+        install_forked_command(self._programs)
 
     def install(self, name: str, script: str) -> None:
         (self._programs / name).write_text(f"#!/bin/sh\n{script}\n")
