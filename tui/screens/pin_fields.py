@@ -91,7 +91,7 @@ class PinFields(Vertical):
             yield Static(id="key-status", markup=False)
         with Horizontal():
             yield Label("Fingerprint")
-            hint = "optional: press tab, and paste the published one"
+            hint = "optional: press tab, and paste it from the publisher"
             yield _FingerprintInput(form.fingerprint, id="fingerprint", placeholder=hint, compact=True)
         yield Static(id="match", markup=False)
         with Horizontal():
