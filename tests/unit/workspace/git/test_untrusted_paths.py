@@ -4,7 +4,12 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.workspace.git.untrusted_paths import NO_UNTRUSTED_PATHS, TreeLocation, UntrustedPaths
+from lockwarden.core.workspace.git.untrusted_paths import (
+    NO_UNTRUSTED_PATHS,
+    TreeLocation,
+    UntrustedPaths,
+    remove_untrusted_programs,
+)
 
 
 @pytest.fixture
@@ -85,3 +90,25 @@ def test_parent_tree_is_included_only_for_submodules(tree: Path) -> None:
     (tree / "sub" / "deep").mkdir()
     (tree / "sub" / "deep" / ".git").write_text("gitdir: ../../.git/modules/sub/modules/deep")
     assert UntrustedPaths.from_paths([str(tree / "sub" / "deep")]).roots == (tree, tree / "sub", tree / "sub" / "deep")
+
+
+def test_path_entry_with_a_link_to_a_program_of_the_working_tree_is_removed(tmp_path):
+    tree, linked, honest = (tmp_path.resolve() / name for name in ("tree", "linked", "honest"))
+    for directory in (tree, linked, honest):
+        directory.mkdir()
+    (linked / "git").symlink_to(tree / "git")
+    (honest / "git").symlink_to(tmp_path / "git")
+
+    environment = remove_untrusted_programs({"PATH": f"{linked}:{honest}"}, str(tmp_path), UntrustedPaths((tree,)))
+
+    assert environment["PATH"] == str(honest)
+
+
+def test_working_tree_is_recognised_under_another_name(tmp_path):
+    """A bind mount or a case-insensitive disk gives one directory two names, as this link does."""
+    (tmp_path / "real/tree").mkdir(parents=True)
+    (tmp_path / "alias").symlink_to("real")
+
+    location = UntrustedPaths((tmp_path / "alias/tree",)).locate("real/tree/bin", tmp_path)
+
+    assert location.relative_path == "bin"
