@@ -57,11 +57,10 @@ _INDENTED: Final = re.compile(
     r' x="(?P<x>[0-9.]+)" y="(?P<y>[0-9.]+)" textLength="(?P<length>[0-9.]+)"(?P<rest>[^>]*)>'
     rf"(?P<blanks>(?:{_BLANK})+)(?!{_BLANK}|<)"
 )
-_REASON: Final = tuple("space" if char == " " else char for char in "withdrawn upstream and built by us")
+_REASON: Final = "withdrawn upstream and built by us"
 _MODULES: Final[_Shots] = (("modules", (120, 36), ("M", "r", "down", "up")),)
 _STORY: Final[_Shots] = (
     ("repository", (100, 27), ()),
-    ("checklist", (100, 27), ("tab", "space")),
     ("uncommitted", (140, 34), ()),
     ("uncommitted-diff", (100, 30), ("d",)),
     ("coverage", (100, 20), ("j", "c")),
@@ -99,7 +98,7 @@ async def draw(
             await pilot.pause()
         await _wait_until_idle(app, pilot)
         for key in keys:
-            await pilot.press(key)
+            await pilot.press("space" if key == " " else key)
             await _wait_until_idle(app, pilot)
             while keys[0] in {"C", "M", "P", "s"} and not all(worker.is_finished for worker in app.workers):
                 await pilot.pause()
@@ -195,6 +194,12 @@ def draw_all(shots: _Shots, directory: Path, make: Callable[[], LockwardenApp]) 
         asyncio.run(draw(make(), directory / f"{name}.svg", size, keys))
 
 
+def draw_pin(story: DemoStory, path: Path) -> None:
+    """Open the pin dialog for the rotated key, and enter its fingerprint and a reason."""
+    keys = ("j", "j", "j", "t", "tab", *story.new_fingerprint, "tab", *"Confirmed by phone, SEC-114")
+    asyncio.run(draw(build_story_app(story), path, (100, 27), keys))
+
+
 def draw_branches(story: DemoStory, path: Path) -> None:
     first = demo.prepare_story(story, latency=0.0)
     with closing(start_session(first)) as session:
@@ -214,6 +219,7 @@ def main() -> None:
         story = build_story(Path(scratch) / "story", now=now, search_path=os.environ.get("PATH", os.defpath))
         os.chdir(story.repository)
         draw_all(_STORY, directory, lambda: build_story_app(story))
+        draw_pin(story, directory / "pin.svg")
         draw_branches(story, directory / "branches.svg")
         for name, appearance in _APPEARANCES:
             asyncio.run(draw(build_story_app(story, appearance), directory / f"{name}.svg", (100, 26), ()))

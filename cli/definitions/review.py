@@ -114,8 +114,8 @@ def demo(command: str | None, arguments: tuple[str, ...], in_browser: bool, verb
     Opens a temporary repository with three findings to solve: a bad upgrade, a new signing key and a mirror's
     package. Without a terminal, prints a summary of every sample finding.
 
-    COMMAND is `check`, `list`, `keys`, `pin`, `fix`, `lock` or `upgrade`, followed by its usual options. It runs on a
-    fresh copy of that repository, so nothing persists. Your own files, cache and configuration are not used.
+    COMMAND is `check`, `list`, `keys`, `why`, `pin`, `fix`, `lock` or `upgrade`, followed by its usual options. It runs
+    on a fresh copy of that repository, so nothing persists. Your own files, cache and configuration are not used.
     """
     if command is not None:
         if verbose:

@@ -2,5 +2,5 @@
 
 from typing import Final
 
-DEMO_COMMANDS: Final = ("check", "list", "keys", "pin", "fix", "lock", "upgrade")
+DEMO_COMMANDS: Final = ("check", "list", "keys", "why", "pin", "fix", "lock", "upgrade")
 """`pin`, `lock` and `upgrade` are here because the hints of the others name them."""

@@ -45,6 +45,7 @@ def test_key_id_from_one_run_works_in_the_next(lockwarden: Lockwarden, tmp_path:
     [
         "fix {outside}",
         "list envs/../..",
+        "why h1:f0Kv {outside}",
         "keys --policy {outside}",
         "keys --policy ..",
         "check --report json:{outside}",
