@@ -12,13 +12,20 @@ from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.settings.options import RawOptions
 from lockwarden.core.commands.hooks.check_hook import run_check_hook
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.sources.cache.hashed_packages import HashedPackages
 from lockwarden.core.workspace.git.sharing import share_git_results
 from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths
 
 
 @share_git_results()
 def check_against_target(
-    names: tuple[str, ...], raw_options: RawOptions, output: Output, *, recursive: bool, requires_modules: bool
+    names: tuple[str, ...],
+    raw_options: RawOptions,
+    output: Output,
+    hashed_packages: HashedPackages,
+    *,
+    recursive: bool,
+    requires_modules: bool,
 ) -> ExitCode:
     """Report the checking hook's result, if the job has a target. Raises InputError like that hook.
 
@@ -42,6 +49,8 @@ def check_against_target(
     runtime = build_command_runtime(
         options, names, recursive=recursive, compares_commits=False, untrusted_programs=checkout
     )
+    # No cache holds a network mirror's packages, and `fix` has just downloaded them.
+    runtime = runtime.with_hashed_packages(hashed_packages)
     check = partial(run_check, runtime=runtime, recursive=recursive, run_step=run_with_progress)
     result = run_check_hook(names, options, runtime, check, recursive=recursive, run_step=run_with_progress)
     return report_check(result, output)

@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from end_to_end.support.repositories.fix_project import Project, list_codes
+from end_to_end.support.repositories.fix_project import ADDRESS, MIRROR_URL, Project, list_codes, render_rule
 from end_to_end.support.repositories.rule_changes import MAIN, POLICY, Team
 from fakes.git_commands import git
 
@@ -111,6 +111,21 @@ def test_fix_hook_in_a_job_ends_with_the_checking_hooks_result(team, pinned_on_m
     team.git("update-ref", "-d", MAIN)
     without_target = team.project.lockwarden.run("fix", "--names-follow", *names, folder=top, expected=0, **job)
     assert "not compared" in without_target.err
+
+
+def test_fix_hook_in_a_job_downloads_a_mirrors_package_once(team: Team) -> None:
+    team.project.publish("old", "new", mirrored=["old", "new"])
+    team.merge({POLICY: render_rule("sources", f'mirrors = ["{MIRROR_URL}"]')})
+    team.git("checkout", "-b", "change")
+    team.lock("dev", "new")
+    team.project.commit()
+
+    top = team.project.directory
+    job = describe_job(team, top) | {"PRE_COMMIT": "1"}
+    team.project.lockwarden.run("fix", "--names-follow", "--", "dev/.terraform.lock.hcl", folder=top, expected=0, **job)
+    from_mirror = [path for path in team.project.list_downloads() if path.startswith(f"/{ADDRESS}/")]
+    assert from_mirror
+    assert len(from_mirror) == len(set(from_mirror))
 
 
 @pytest.mark.parametrize("hook", [("check", "--base=HEAD"), ("fix",)], ids=["check", "fix"])
