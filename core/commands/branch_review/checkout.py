@@ -18,6 +18,7 @@ from lockwarden.core.commands.branch_review.selection import (
     select_base,
 )
 from lockwarden.core.commands.branch_review.switching import SwitchCommands
+from lockwarden.core.reports.model.editing_commands import extract_git_invocation
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.model.reviewed_branch import ReviewedBranch
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions
@@ -55,11 +56,11 @@ class UnreadableBranchError(InputError):
 def _suggest_step(branch: ReviewedBranch, cause: GitError) -> str:
     if cause.code in {"missing-object", "damaged", "invalid-path"} or not branch.base:
         return cause.hint
-    steps = [branch.switch_command]
+    steps, git = [branch.switch_command], extract_git_invocation(branch.switch_command)
     if cause.code == "submodule":
-        steps.append("git submodule update --init --recursive")
+        steps.append(f"{git} submodule update --init --recursive")
     if cause.code == "lfs-pointer":
-        steps.append("git lfs pull")
+        steps.append(f"{git} lfs pull")
     steps.append(f"lockwarden check --base {escape_controls(quote_word(branch.base))}")
     return f"run `{' && '.join(steps)}`"
 

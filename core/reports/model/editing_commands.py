@@ -18,8 +18,13 @@ _CLIENT: Final = r"`(?:terraform|tofu|terragrunt) (?:get|init|providers)[^`]*`"
 _CLIENTS: Final = rf"(?:[Rr]un|with)\s+{_CLIENT}(?:\s+\(?or\s+{_CLIENT})?"
 """Many messages also say what `init` does, which is no suggestion."""
 _EDIT: Final = LazyPattern(f"{_LOCKWARDEN}|{_GIT}|{_CLIENTS}")
-_COMMAND_START: Final = LazyPattern("`(?=(?:lockwarden|git|terraform|tofu|terragrunt) )")
+_COMMAND_START: Final = LazyPattern("`(lockwarden|git|terraform|tofu|terragrunt) ")
 _JSON_ADVICE: Final = LazyPattern(r'(?m)^( *"(?:hint|remedy)": )(".*`.*")')
+
+
+def extract_git_invocation(switch_command: str) -> str:
+    """Return `git` with the switch's options. They turn the branch's hooks off, which `git restore` would run too."""
+    return switch_command.partition(" switch ")[0]
 
 
 def prefix_edits(text: str, switch_command: str) -> str:
@@ -27,10 +32,11 @@ def prefix_edits(text: str, switch_command: str) -> str:
     if not switch_command or _EDIT.search(text) is None:
         return text
 
-    def add_prefix(edit: re.Match[str]) -> str:
-        return _COMMAND_START.sub(lambda _: f"`{switch_command} && ", edit[0])
+    def add_prefix(start: re.Match[str]) -> str:
+        program = extract_git_invocation(switch_command) if start[1] == "git" else start[1]
+        return f"`{switch_command} && {program} "
 
-    return _EDIT.sub(add_prefix, text)
+    return _EDIT.sub(lambda edit: _COMMAND_START.sub(add_prefix, edit[0]), text)
 
 
 def prefix_edits_in_json(document: str, switch_command: str) -> str:

@@ -274,6 +274,22 @@ def test_a_hint_runs_no_hook(team, tmp_path, setup):
     assert not (tmp_path / "ran").exists()
 
 
+def test_a_hints_restore_runs_no_hook_of_the_branch(team, tmp_path):
+    def remove_lock_file_and_add_hook(team):
+        team.git("rm", f"dev/{LOCK_FILE}")
+        team.project.write({"hooks/post-checkout": f"#!/bin/sh\ntouch {tmp_path / 'ran'}\n"})
+        (team.project.directory / "hooks/post-checkout").chmod(0o755)
+
+    push_branch(team, "bot", remove_lock_file_and_add_hook)
+    team.git("config", "core.hooksPath", "hooks")
+
+    command = re.search(r"`(git [^`]* restore [^`]+)`", review(team, expected=1).out)[1]
+
+    assert paste(team, command).returncode == 0
+    assert (team.project.directory / "dev" / LOCK_FILE).exists()
+    assert not (tmp_path / "ran").exists()
+
+
 def test_a_branch_may_repair_the_policy(team):
     team.merge({POLICY: team.render_pins("old, other key")})
     push_branch(team, "bot", lambda team: team.project.write({POLICY: team.render_pins("old")}))

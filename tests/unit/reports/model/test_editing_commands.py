@@ -28,6 +28,16 @@ def test_only_a_suggested_edit_gets_the_prefix_and_only_once(template):
     assert prefix_edits(text, "") == text
 
 
+def test_a_git_command_gets_the_options_of_the_switch():
+    git = "git -c core.hooksPath=/dev/null"
+    switch = f"{git} switch topic"
+
+    prefixed = prefix_edits("run `git mv a b`, or `lockwarden fix`", switch)
+
+    assert prefixed == f"run `{switch} && {git} mv a b`, or `{switch} && lockwarden fix`"
+    assert prefix_edits(prefixed, switch) == prefixed
+
+
 def test_json_stays_valid_and_only_its_hints_change():
     document = json.dumps({"path": "`git rm a`", "hint": "run `git rm a`"}, indent=2)
 
