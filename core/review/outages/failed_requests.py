@@ -318,7 +318,8 @@ def _iter_failed_requests(audit: Audit, result: SourceResult) -> Iterator[Failed
         if package.cause is not None and package.outcome is not Outcome.NOT_THERE:
             yield describe(package.cause, f"{subject} ({package.platform}): {package.detail}", package.hint)
     for problem in result.problems:
-        if problem.cause is not None:
+        # An expired key has a cause only so that it is reported once. Its signature was fetched and verified.
+        if problem.cause is not None and problem.code is not ProblemCode.SIGNING_KEY_EXPIRED:
             yield describe(problem.cause, f"{subject}: {problem.message}", problem.hint)
     for cause, message in result.signature_failures:
         yield describe(cause, f"{subject} (signatures): {message}", hint="")

@@ -70,6 +70,15 @@ def test_failed_download(packages: list[PackageFacts], expected: tuple[int, int]
 
 
 @pytest.mark.parametrize(
+    ("code", "expected"), [(ProblemCode.SIGNING_KEY_EXPIRED, NO_FAILURE), (ProblemCode.SIGNATURE_NOT_CHECKED, OUTAGE)]
+)
+def test_an_expired_key_is_no_failed_request(code: ProblemCode, expected: tuple[int, int]) -> None:
+    problem = Problem(code=code, severity=Severity.WARNING, message="", cause=Cause(code=code))
+
+    assert count_failures(audit(replace(PUBLISHED, problems=(problem,)))) == expected
+
+
+@pytest.mark.parametrize(
     ("host", "results", "expected"),
     [
         (PRIVATE, [fail_origin(ProblemCode.DNS_FAILURE), MIRRORED], LASTING),
