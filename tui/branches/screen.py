@@ -318,15 +318,10 @@ class BranchesScreen(BaseScreen):
         self._load(retries=True)
 
     def action_next(self) -> None:
-        """Go through the rows with a finding, from the most urgent to the least."""
-        results = ((self._board.find_result(branch), branch.ref) for branch in self._board.shown)
-        found = [(result.standing, ref) for result, ref in results if result and result.standing <= Standing.WARNING]
-        refs = [ref for _, ref in sorted(found, key=lambda pair: pair[0])]
-        if not refs:
+        if (ref := self._board.visit_next_finding(self._list.cursor or "")) is None:
             self.show_message("no branch has a finding so far")
-            return
-        cursor = self._list.cursor or ""
-        self._list.post_selection(refs[(refs.index(cursor) + 1) % len(refs) if cursor in refs else 0], opened=False)
+        else:
+            self._list.post_selection(ref, opened=False)
 
     def action_filter(self) -> None:
         self._filter_line.open()

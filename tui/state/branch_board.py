@@ -26,6 +26,11 @@ type _Tip = tuple[str, str]
 """A branch's full name and its commit."""
 
 
+class _Finding(NamedTuple):
+    standing: Standing
+    ref: str
+
+
 class Inputs(NamedTuple):
     """The inputs of a result, other than its branch. The options are the same for the whole session."""
 
@@ -60,6 +65,7 @@ class BranchBoard:
         self._judged: dict[_Tip, Judged] = {}
         self._to_retry: set[_Tip] = set()
         self._to_verify: list[_Tip] = []
+        self._visited: set[_Finding] = set()
 
     # The rows
 
@@ -141,6 +147,25 @@ class BranchBoard:
                 self._to_retry.add(tip)
 
     # The user's requests
+
+    def visit_next_finding(self, cursor: str) -> str | None:
+        """Return the most urgent branch that has not been visited. After the last one, start again.
+
+        The cursor's place does not decide, or a failure would come only after all the warnings below the cursor.
+        """
+        results = ((branch.ref, self.find_result(branch)) for branch in self.shown)
+        findings = [
+            _Finding(result.standing, ref) for ref, result in results if result and result.standing <= Standing.WARNING
+        ]
+        if not findings:
+            return None
+        self._visited.update(finding for finding in findings if finding.ref == cursor)
+        if self._visited.issuperset(findings):
+            self._visited.clear()
+        unvisited = (finding for finding in findings if finding not in self._visited)
+        chosen = min(unvisited, key=lambda finding: (finding.ref == cursor, finding.standing))
+        self._visited.add(chosen)
+        return chosen.ref
 
     def list_unverified(self) -> list[ListedBranch]:
         """Return the shown branches that have not failed, and of which a full verification would check more."""

@@ -233,3 +233,25 @@ def test_the_shared_responses_are_renewed_with_the_results():
         while queue.advance(now):
             pass
     assert calls == ["a", "b", "stop", "a", "b"]
+
+
+def test_the_next_finding_is_the_most_urgent_one_that_was_not_visited():
+    board, warning = make_board(*"abcde"), make_result(Standing.WARNING, Depth.METADATA)
+    for name, result in zip("abcde", (warning, warning, warning, UNVERIFIED, NEW_KEY), strict=True):
+        board.record(name + "c1", result, NOW)
+
+    assert board.visit_next_finding("a") == "e"
+    assert board.visit_next_finding("e") == "b"
+    board.record("ac1", FALSE_H1, NOW)
+    assert board.visit_next_finding("b") == "a"
+    assert board.visit_next_finding("a") == "c"
+    assert board.visit_next_finding("c") == "a"
+    assert board.visit_next_finding("a") == "e"
+
+
+@pytest.mark.parametrize(("result", "expected"), [(UNVERIFIED, None), (NEW_KEY, "a")])
+def test_the_next_finding_of_a_single_branch(result, expected):
+    board = make_board("a")
+    run_jobs(board, result)
+
+    assert board.visit_next_finding("a") == expected
