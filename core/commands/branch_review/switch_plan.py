@@ -8,8 +8,11 @@ from lockwarden.core.workspace.git.repository import Repository
 
 _HEADS: Final = "refs/heads/"
 _REMOTES: Final = "refs/remotes/"
-_SWITCH: Final = ("switch", "--no-overwrite-ignore")
-"""A branch can commit `terraform.tfstate`. By default, Git replaces the user's ignored file of that name."""
+_SWITCH: Final = ("switch", "--no-overwrite-ignore", "--no-recurse-submodules")
+"""A branch can commit `terraform.tfstate`. By default, Git replaces the user's ignored file of that name.
+
+With `submodule.recurse`, Git also discards the edits in each submodule that the branch moves.
+"""
 
 
 def plan_switch(repository: Repository, revision: str, commit: str) -> tuple[str, ...]:

@@ -1,7 +1,7 @@
 """The Git commands that give the user the reviewed files. They neither destroy a file nor run the branch's code."""
 
 import os
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -28,7 +28,7 @@ class SwitchCommands:
 
     def __init__(self, repository: Repository) -> None:
         self._repository = repository
-        self._git = f"git -c core.hooksPath={os.devnull}" if _may_hooks_run_branch(repository) else "git"
+        self._git = " ".join(("git", *(f"-c {quote_word(setting)}" for setting in _iter_overrides(repository))))
 
     def format_switch(self, branch: Commit) -> str:
         """Return a command that checks out exactly this commit, on its branch if possible."""
@@ -80,6 +80,16 @@ def find_switch_name(repository: Repository, branch: Commit) -> str:
 def is_name_taken(repository: Repository, name: str) -> bool:
     """Anyone can push a branch named `origin/main`. A local one of that name would hide the target in every command."""
     return bool(resolve_object_id(repository.git, name, operation="look for the branch's name"))
+
+
+def _iter_overrides(repository: Repository) -> Iterator[str]:
+    """Yield the settings that make the commands safe. Most users need none."""
+    if _may_hooks_run_branch(repository):
+        yield f"core.hooksPath={os.devnull}"
+    # Git would discard the edits in each submodule that the branch moves.
+    recurses = repository.git.run("config", "--type=bool", "submodule.recurse", operation="read the configuration")
+    if recurses.stdout.strip() == b"true":
+        yield "submodule.recurse=false"
 
 
 def _may_hooks_run_branch(repository: Repository) -> bool:

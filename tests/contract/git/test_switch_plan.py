@@ -92,3 +92,26 @@ def test_an_ignored_file_is_not_overwritten(work: WorkTree) -> None:
     repository = work.repository()
     work.git(*plan_switch(repository, REMOTE, repository.resolve_commit(REMOTE).id), expected=1)
     assert (work.folder / "terraform.tfstate").read_bytes() == b"the user's"
+
+
+@pytest.mark.parametrize("is_pasted", [False, True])
+def test_files_in_a_submodule_are_not_overwritten(home, work: WorkTree, is_pasted: bool) -> None:
+    module = home.init("module")
+    module.write("main.tf", b"old")
+    module.commit()
+    work.git("-c", "protocol.file.allow=always", "submodule", "add", str(module.folder), "module")
+    work.commit()
+    inner = home.at(work.folder / "module")
+    inner.git("-c", "user.name=Bot", "-c", "user.email=bot@example.test", "commit", "--allow-empty", "-m", "Newer")
+    work.git("update-ref", REMOTE, work.commit())
+    work.git("remote", "add", "origin", str(work.folder))
+    work.git("config", "submodule.recurse", "true")
+    work.git("reset", "--hard", "HEAD~")
+
+    edited = inner.write("main.tf", b"the user's")
+    repository = work.repository()
+    if is_pasted:
+        work.git(*shlex.split(SwitchCommands(repository).format_switch(repository.resolve_commit(REMOTE)))[1:])
+    else:
+        switch(work)
+    assert edited.read_bytes() == b"the user's"
