@@ -44,8 +44,11 @@ class UserGit(Struct, frozen=True, kw_only=True):
     announce: Callable[[str], None] = lambda _: None
     """Prints a line between the output of the commands."""
 
-    def run(self, *arguments: str, runs_hooks: bool = True) -> None:
-        """Run a command with the terminal as its input and output. `arguments` start with the subcommand."""
+    def run(self, *arguments: str, runs_hooks: bool = False) -> None:
+        """Run a command with the terminal as its input and output. `arguments` start with the subcommand.
+
+        The branch that is checked out may have brought hooks. Even `git fetch` runs one, `reference-transaction`.
+        """
         self.announce(f"running git {arguments[0]}")
         self._run(arguments, () if runs_hooks else _WITHOUT_HOOKS, {})
 

@@ -50,7 +50,7 @@ async def _switch(screen: Screen[Any], queue: BranchQueue, target: SwitchTarget,
             return
         # The branch or the checkout may have changed while the question was open.
         plan = await plan_switch()
-        await app.launcher.run_git(plan.directory, lambda git: git.run(*plan.arguments, runs_hooks=False))
+        await app.launcher.run_git(plan.directory, lambda git: git.run(*plan.arguments))
     except LockwardenError as error:
         host.push_screen(build_error_dialog(f"{reason} Cannot switch to {target.name}".lstrip(), error))
         return

@@ -83,7 +83,7 @@ class _Run:
     def _switch(self) -> None:
         self._head = self._head._replace(branch=self._plan.new_branch)
         try:
-            self._git.run("switch", "--no-track", "--create", self._plan.new_branch)
+            self._git.run("switch", "--no-track", "--create", self._plan.new_branch, runs_hooks=True)
         finally:
             # Git fails with the exit code of a `post-checkout` hook, although it has switched.
             if read_head(self._reader).branch == self._plan.new_branch:
@@ -102,7 +102,7 @@ class _Run:
         paths = ("--", *map(as_literal_path, expected)) if has_other_staged else ()
         try:
             # With `commit.cleanup=strip`, Git would drop a line of the message that starts with `#`.
-            self._git.run("commit", "--cleanup=whitespace", "--message", commit.message.text, *paths)
+            self._git.run("commit", "--cleanup=whitespace", "--message", commit.message.text, *paths, runs_hooks=True)
         finally:
             # Ctrl-C in a `post-commit` hook ends Git after it has made the commit.
             made = read_head(self._reader)
@@ -128,7 +128,7 @@ class _Run:
         untracked = [file.name for file in to_add if file.staging is Staging.UNTRACKED]
         for options, names in ((("--update",), tracked), ((), untracked)):
             if names:
-                self._git.run("add", *options, "--", *map(as_literal_path, names))
+                self._git.run("add", *options, "--", *map(as_literal_path, names), runs_hooks=True)
                 self._progress.has_staged = True
 
         # Git may have converted the line endings, so only the index knows the IDs of the added files.

@@ -13,9 +13,9 @@ def test_failing_hook_stops_the_command_unless_hooks_are_off(work, capfd):
     add_hook(work, "pre-commit", "echo 'not today' >&2; exit 1")
     git = UserGit(directory=work.folder, environ=work.environ)
     with pytest.raises(GitCommandError):
-        git.run("commit", "--allow-empty", "-m", "First")
+        git.run("commit", "--allow-empty", "-m", "First", runs_hooks=True)
     assert "not today" in capfd.readouterr().err
-    git.run("commit", "--allow-empty", "-m", "Second", runs_hooks=False)
+    git.run("commit", "--allow-empty", "-m", "Second")
     assert git.read("log", "--format=%s") == "Second"
 
 

@@ -10,6 +10,7 @@ from end_to_end.support.repositories.bot_branches import push_branch, start_team
 from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, PLANTED_ZH, REMOTE_MODULE
 from end_to_end.support.repositories.rule_changes import POLICY, Team, render_ban
 from end_to_end.support.tui.branch_list import get_results, play, select_row, wait_for_results
+from end_to_end.support.tui.committing import add_hook
 from servers.https import make_world_handler
 
 from lockwarden.core.commands.branch_review.results import Depth, Standing
@@ -222,8 +223,8 @@ def test_fetch_finds_a_branch_and_switch_opens_its_writable_review_without_hooks
     team.git("update-ref", "-d", "refs/remotes/origin/planted")
     team.git("config", "remote.origin.url", str(remote))
     team.git("config", "remote.origin.fetch", "refs/heads/*:refs/remotes/origin/*")
-    team.project.write({".git/hooks/post-checkout": f"#!/bin/sh\ntouch '{marker}'\n"})
-    (team.project.directory / ".git/hooks/post-checkout").chmod(0o755)
+    for hook in ("post-checkout", "reference-transaction"):
+        add_hook(team, hook, f"touch '{marker}'")
 
     async def in_list(driver):
         await driver.press("P")
