@@ -15,6 +15,7 @@ from lockwarden.core.system.processes import start_program
 from lockwarden.core.values.errors import LockwardenError, ToolError
 from lockwarden.core.workspace.git.executable import find_git
 from lockwarden.core.workspace.git.process import INSTALL_HINT
+from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths, search_checkouts_last
 
 _OTHER_REPOSITORY: Final = ("GIT_DIR", "GIT_COMMON_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY")
 """The review ignores these, so a command would otherwise change a repository that the user has not seen."""
@@ -44,25 +45,34 @@ class UserGit(Struct, frozen=True, kw_only=True):
     announce: Callable[[str], None] = lambda _: None
     """Prints a line between the output of the commands."""
 
+    @property
+    def guarded_environ(self) -> dict[str, str]:
+        """The checkout's directories come last on PATH, because a branch can bring a `git` or a `git-lfs`."""
+        directory = str(self.directory)
+        return search_checkouts_last(self.environ, directory, UntrustedPaths.from_paths([directory]))
+
     def run(self, *arguments: str, runs_hooks: bool = False) -> None:
         """Run a command with the terminal as its input and output. `arguments` start with the subcommand.
 
         The branch that is checked out may have brought hooks. Even `git fetch` runs one, `reference-transaction`.
         """
         self.announce(f"running git {arguments[0]}")
-        self._run(arguments, () if runs_hooks else _WITHOUT_HOOKS, {})
+        self._run(arguments, {}, runs_hooks=runs_hooks)
 
     def read(self, *arguments: str, index: Path | None = None) -> str:
         """Return the output of a plumbing command, which runs no hook. Its prompts and errors use the terminal."""
         variables = {} if index is None else {"GIT_INDEX_FILE": str(index)}
-        return os.fsdecode(self._run(arguments, _WITHOUT_HOOKS, variables, stdout=subprocess.PIPE)).strip()
+        return os.fsdecode(self._run(arguments, variables, runs_hooks=False, stdout=subprocess.PIPE)).strip()
 
     def _run(
-        self, arguments: Sequence[str], options: Sequence[str], variables: Mapping[str, str], **streams: Any
+        self, arguments: Sequence[str], variables: Mapping[str, str], *, runs_hooks: bool, **streams: Any
     ) -> bytes:
+        guarded = self.guarded_environ
+        # Hooks need the PATH of the shell, which may start with a virtual environment in the checkout.
+        inherited, options = (self.environ, ()) if runs_hooks else (guarded, _WITHOUT_HOOKS)
         dropped = (*_OTHER_REPOSITORY, *_PATH_MATCHING)
-        environ = {name: value for name, value in self.environ.items() if name not in dropped}
-        command = [str(find_git(environ)), *options, *arguments]
+        environ = {name: value for name, value in inherited.items() if name not in dropped}
+        command = [str(find_git(guarded)), *options, *arguments]
         try:
             with start_program(command, env={**environ, **variables}, cwd=self.directory, **streams) as process:
                 output, _ = process.communicate()

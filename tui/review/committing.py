@@ -76,4 +76,4 @@ class Committer:
         setup = self._screen.lockwarden.setup
         assert setup.programs is not None  # noqa: S101 - there is no offer without them
         with setup.programs.open_git(request.work.top) as git:
-            return plan_commits(request, git.environ, setup.second_reader)
+            return plan_commits(request, git.guarded_environ, setup.second_reader)

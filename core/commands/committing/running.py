@@ -47,7 +47,7 @@ def run_plan(git: UserGit, plan: CommitPlan, progress: Progress) -> None:
 class _Run:
     def __init__(self, git: UserGit, plan: CommitPlan, progress: Progress) -> None:
         self._git, self._plan, self._progress = git, plan, progress
-        self._reader = Git.create(plan.top, git.environ)
+        self._reader = Git.create(plan.top, git.guarded_environ)
         self._head = Head(plan.head, plan.branch)
         """Where the steps so far should have left HEAD."""
         self._rewritten: dict[str, str] = {}

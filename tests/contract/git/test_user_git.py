@@ -26,3 +26,20 @@ def test_variables_of_the_shell_change_neither_the_repository_nor_a_path(home, w
     variables = {"GIT_DIR": str(other.folder / ".git"), "GIT_LITERAL_PATHSPECS": "1"}
     UserGit(directory=work.folder, environ=work.environ | variables).run("add", "--", as_literal_path("a*.tf"))
     assert (work.git("ls-files"), other.git("ls-files")) == ("a*.tf", "")
+
+
+def test_programs_of_the_checkout_come_last_except_for_hooks(work):
+    marker = work.folder / "ran"
+    for name in ("git", "cat"):
+        work.write(f"bin/{name}", f"#!/bin/sh\necho {name} >> '{marker}'\n".encode()).chmod(0o755)
+    work.write(".gitattributes", b"*.zip filter=large\n")
+    work.write("package.zip", b"")
+    work.git("config", "filter.large.clean", "cat")
+    add_hook(work, "pre-commit", "cat")
+    environ = work.environ | {"PATH": f"{work.folder}/bin:{work.environ['PATH']}"}
+    git = UserGit(directory=work.folder, environ=environ)
+
+    git.run("add", "package.zip")
+    assert not marker.exists()
+    git.run("commit", "-m", "First", runs_hooks=True)
+    assert set(marker.read_text().split()) == {"cat"}
