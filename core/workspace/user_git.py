@@ -13,7 +13,8 @@ from msgspec import Struct
 
 from lockwarden.core.system.processes import start_program
 from lockwarden.core.values.errors import LockwardenError, ToolError
-from lockwarden.core.workspace.git.executable import find_git
+from lockwarden.core.workspace.git.configured_hooks import list_disabling_settings
+from lockwarden.core.workspace.git.executable import Git, find_git
 from lockwarden.core.workspace.git.process import INSTALL_HINT
 from lockwarden.core.workspace.git.untrusted_paths import UntrustedPaths, search_checkouts_last
 
@@ -21,7 +22,7 @@ _OTHER_REPOSITORY: Final = ("GIT_DIR", "GIT_COMMON_DIR", "GIT_WORK_TREE", "GIT_I
 """The review ignores these, so a command would otherwise change a repository that the user has not seen."""
 _PATH_MATCHING: Final = ("GIT_LITERAL_PATHSPECS", "GIT_GLOB_PATHSPECS", "GIT_NOGLOB_PATHSPECS", "GIT_ICASE_PATHSPECS")
 """These change the meaning of `as_literal_path`."""
-_WITHOUT_HOOKS: Final = ("-c", f"core.hooksPath={os.devnull}", "-c", "core.fsmonitor=")
+_WITHOUT_HOOKS: Final = (f"core.hooksPath={os.devnull}", "core.fsmonitor=")
 
 
 class GitCommandError(LockwardenError):
@@ -69,7 +70,8 @@ class UserGit(Struct, frozen=True, kw_only=True):
     ) -> bytes:
         guarded = self.guarded_environ
         # Hooks need the PATH of the shell, which may start with a virtual environment in the checkout.
-        inherited, options = (self.environ, ()) if runs_hooks else (guarded, _WITHOUT_HOOKS)
+        inherited = self.environ if runs_hooks else guarded
+        options = [] if runs_hooks else _list_options_without_hooks(Git.create(self.directory, guarded))
         dropped = (*_OTHER_REPOSITORY, *_PATH_MATCHING)
         environ = {name: value for name, value in inherited.items() if name not in dropped}
         command = [str(find_git(guarded)), *options, *arguments]
@@ -81,3 +83,7 @@ class UserGit(Struct, frozen=True, kw_only=True):
         if process.returncode:
             raise GitCommandError(arguments[0], process.returncode)
         return output or b""
+
+
+def _list_options_without_hooks(git: Git) -> list[str]:
+    return [word for setting in (*_WITHOUT_HOOKS, *list_disabling_settings(git)) for word in ("-c", setting)]

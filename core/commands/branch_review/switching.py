@@ -8,6 +8,7 @@ from typing import Final
 from lockwarden.core.commands.branch_review.selection import HEADS, REMOTES, list_remote_copies, shorten_ref
 from lockwarden.core.values.errors import UnknownRevisionError
 from lockwarden.core.values.text.shell_words import quote_word
+from lockwarden.core.workspace.git.configured_hooks import list_disabling_settings
 from lockwarden.core.workspace.git.model import Commit
 from lockwarden.core.workspace.git.objects import resolve_object_id
 from lockwarden.core.workspace.git.repository import Repository
@@ -86,6 +87,7 @@ def _iter_overrides(repository: Repository) -> Iterator[str]:
     """Yield the settings that make the commands safe. Most users need none."""
     if _may_hooks_run_branch(repository):
         yield f"core.hooksPath={os.devnull}"
+    yield from list_disabling_settings(repository.git, _HOOKS)
     # Git would discard the edits in each submodule that the branch moves.
     recurses = repository.git.run("config", "--type=bool", "submodule.recurse", operation="read the configuration")
     if recurses.stdout.strip() == b"true":

@@ -115,3 +115,11 @@ def test_files_in_a_submodule_are_not_overwritten(home, work: WorkTree, is_paste
     else:
         switch(work)
     assert edited.read_bytes() == b"the user's"
+
+
+def test_the_command_in_hints_turns_off_the_configured_hooks_that_it_would_run(work: WorkTree) -> None:
+    work.git("config", "hook.setup.event", "post-checkout")
+    work.git("config", "hook.lint.event", "pre-commit")
+    repository = work.repository()
+    words = shlex.split(SwitchCommands(repository).format_switch(repository.resolve_commit(REMOTE)))
+    assert words[:4] == ["git", "-c", "hook.setup.enabled=false", "switch"]

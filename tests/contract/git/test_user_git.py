@@ -1,5 +1,7 @@
 """The user's own Git runs hooks, and acts only on the repository and the paths that it is given."""
 
+from contextlib import nullcontext
+
 import pytest
 
 from lockwarden.core.workspace.user_git import GitCommandError, UserGit, as_literal_path
@@ -43,3 +45,12 @@ def test_programs_of_the_checkout_come_last_except_for_hooks(work):
     assert not marker.exists()
     git.run("commit", "-m", "First", runs_hooks=True)
     assert set(marker.read_text().split()) == {"cat"}
+
+
+@pytest.mark.parametrize("runs_hooks", [False, True])
+def test_hooks_in_the_configuration_are_off_too(work, runs_hooks):
+    """Only Git 2.54 and later run such hooks, so this reads the setting that they obey."""
+    work.git("config", "hook.Lint.v2.event", "post-checkout")
+    git = UserGit(directory=work.folder, environ=work.environ)
+    with pytest.raises(GitCommandError) if runs_hooks else nullcontext():
+        git.run("config", "--get", "hook.Lint.v2.enabled", "false", runs_hooks=runs_hooks)
