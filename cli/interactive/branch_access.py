@@ -3,6 +3,7 @@
 import os
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -15,7 +16,7 @@ from lockwarden.core.commands.branch_review.checkout import BranchCheckout
 from lockwarden.core.commands.branch_review.listing import BranchLister
 from lockwarden.core.commands.branch_review.results import BranchJob, BranchResult, JobOutcome, JobProgress
 from lockwarden.core.commands.branch_review.selection import open_own_repository
-from lockwarden.core.commands.branch_review.switch_plan import plan_switch
+from lockwarden.core.commands.branch_review.switch_plan import identify_branch_files, plan_switch
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.sources.cli_config.loading import load_cli_config
 from lockwarden.core.sources.cli_config.parser.files import ON_DISK
@@ -106,4 +107,5 @@ class BranchesOnDisk:
         # The branch may lack the directory of this session and of the user's shell. Git keeps the one that it runs in.
         is_inside = UntrustedPaths.from_paths([str(self._setup.origin)]).roots == (repository.root,)
         directory = self._setup.origin if is_inside else repository.root
-        return SwitchPlan(directory, plan_switch(repository, revision, commit))
+        arguments = plan_switch(repository, revision, commit)
+        return SwitchPlan(directory, arguments, partial(identify_branch_files, repository, commit))

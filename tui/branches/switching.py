@@ -7,10 +7,11 @@ from typing import Any, NamedTuple, Self
 from textual.screen import Screen
 
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.workspace.user_git import GitCommandError, UserGit
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp, get_review_app
 from lockwarden.tui.screens.workers import run_in_worker
-from lockwarden.tui.state.branch_queue import BranchQueue, OpenBranch, Switched
+from lockwarden.tui.state.branch_queue import BranchQueue, OpenBranch, Switched, SwitchPlan
 from lockwarden.tui.state.write_status import BEING_WRITTEN
 
 
@@ -50,12 +51,27 @@ async def _switch(screen: Screen[Any], queue: BranchQueue, target: SwitchTarget,
             return
         # The branch or the checkout may have changed while the question was open.
         plan = await plan_switch()
-        await app.launcher.run_git(plan.directory, lambda git: git.run(*plan.arguments))
+        await app.launcher.run_git(plan.directory, partial(_run_switch, queue, plan))
     except LockwardenError as error:
         host.push_screen(build_error_dialog(f"{reason} Cannot switch to {target.name}".lstrip(), error))
         return
     queue.request = Switched(target.base)
     await host.run_action("app.quit")
+
+
+def _run_switch(queue: BranchQueue, plan: SwitchPlan, git: UserGit) -> None:
+    """Blocks. If a filter fails or the disk is full, Git keeps the files that it has written so far."""
+    before = plan.identify_files()
+    try:
+        git.run(*plan.arguments)
+    except GitCommandError as error:
+        if plan.identify_files() != before:
+            queue.is_half_switched = True
+            error.hint = (
+                "Git has left files of the branch in your checkout, and they could be hooks. "
+                "Run `git status --ignored`, and restore or delete them before you commit"
+            )
+        raise
 
 
 def _build_question(target: SwitchTarget, reason: str) -> Confirmation:

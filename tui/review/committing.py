@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.screens.base_screen import BaseScreen
-from lockwarden.tui.state.commit_offer import NO_SESSION, CommitOffer, decide_offer
+from lockwarden.tui.state.commit_offer import HALF_SWITCHED, NO_SESSION, CommitOffer, decide_offer
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.write_status import BEING_WRITTEN
 
@@ -36,6 +36,8 @@ class Committer:
         app = self._screen.lockwarden
         if app.setup.is_read_only or app.setup.programs is None:
             return CommitOffer(refusal=NO_SESSION)
+        if app.setup.branches is not None and app.setup.branches.is_half_switched:
+            return CommitOffer(refusal=HALF_SWITCHED)
         # Textual asks about every binding several times per key press.
         overview = app.overviews.build(files)
         inputs = (overview, files.freshness, files.progress.running)

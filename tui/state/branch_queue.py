@@ -51,6 +51,8 @@ class SwitchPlan(NamedTuple):
     directory: Path
     """Where Git must run, in the user's working tree."""
     arguments: tuple[str, ...]
+    identify_files: Callable[[], object]
+    """Returns another value once Git has written a file of the branch. Blocks."""
 
 
 class BranchAccess(Protocol):
@@ -104,6 +106,8 @@ class BranchQueue:
     starts_with_list: bool = False
     opening_error: LockwardenError | None = None
     """Why the requested branch could not be opened."""
+    is_half_switched: bool = False
+    """Whether a failed switch has left files of its branch in the checkout. They could be hooks."""
 
     @property
     def access(self) -> BranchAccess:

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from lockwarden.core.commands.committing.model import CommitRequest
 
 NO_SESSION: Final = "cannot commit from a read-only or web session"
+HALF_SWITCHED: Final = "a failed switch has left files of its branch here; remove them and restart before you commit"
 STILL_CHECKING: Final = "the change is still being checked; commit when the audit has finished"
 OUT_OF_DATE: Final = "the files have changed on disk; press ⟨rerun⟩ to reload them before you commit"
 CANCELLED: Final = "the audit did not finish; press ⟨rerun⟩ to run it again before you commit"

@@ -1,5 +1,7 @@
 """Decide whether the TUI may check a branch out, and with which command."""
 
+import os
+from contextlib import suppress
 from typing import Final
 
 from lockwarden.core.commands.branch_review.switching import is_name_taken
@@ -45,6 +47,17 @@ def plan_switch(repository: Repository, revision: str, commit: str) -> tuple[str
             hint="update or rename the local branch, and switch again",
         )
     return (*_SWITCH, name)
+
+
+def identify_branch_files(repository: Repository, commit: str) -> dict[str, tuple[int, int]]:
+    """Return a value that changes when Git writes any file of the commit to the working tree. Blocks."""
+    listing = repository.git.check_output("ls-tree", "-r", "-z", "--name-only", commit, operation="list the files")
+    files = {}
+    for name in os.fsdecode(listing).split("\0")[:-1]:
+        with suppress(OSError):
+            status = (repository.root / name).lstat()
+            files[name] = status.st_ino, status.st_ctime_ns
+    return files
 
 
 def _get_local_name(ref: str) -> str:

@@ -277,6 +277,36 @@ def test_the_session_survives_a_switch_to_a_branch_without_its_root(team, is_sta
     assert root.exists() is is_started_there
 
 
+@pytest.mark.parametrize("stops_half_way", [False, True])
+def test_nothing_is_committed_after_a_failed_switch_has_written_files(team, stops_half_way):
+    def change(team):
+        team.lock("prod", "new")
+        team.project.write({".gitattributes": "*.zip filter=large\n", "package.zip": "A pointer"})
+
+    push_branch(team, "large", change)
+    team.git("config", "filter.large.smudge", "false")  # Git LFS fails like this if it lacks the object.
+    team.git("config", "filter.large.required", "true")
+    if not stops_half_way:
+        team.project.write({"package.zip": "In the way"})
+
+    async def scenario(driver):
+        await driver.press("P")
+        await wait_for_results(driver)
+        await select_row(driver, "origin/large")
+        await driver.press("s")
+        await driver.reach(ConfirmScreen)
+        await driver.press("y")
+        await driver.until_shown("Cannot switch")
+        await driver.press("escape", "escape")
+        team.lock("prod", "new")
+        await driver.until_shown("Ready to commit")
+        assert ("S Commit" in driver.text) is not stops_half_way
+        await driver.press("q")
+
+    with play(scenario):
+        team.run()
+
+
 def test_a_mirror_beside_an_evidence_bundle_serves_no_package_unasked(team, tmp_path):
     project, bundle = team.project, str(tmp_path / "bundle.zip")
     project.publish("old", "new", mirrored=("old", "new"))
