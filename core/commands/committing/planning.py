@@ -50,6 +50,8 @@ _UNFINISHED: Final = {
     "REVERT_HEAD": "revert",
 }
 """The files in the Git directory that show an operation, which an ordinary commit would conclude or disturb."""
+_IGNORING_FLAGS: Final = {"h": "assume-unchanged", "S": "skip-worktree", "s": "skip-worktree"}
+"""The flags of the index, by their tag in `git ls-files -v`."""
 
 
 def plan_commits(request: CommitRequest, environ: Mapping[str, str], second_reader: SecondReader) -> CommitPlan:
@@ -75,6 +77,7 @@ class _Planner:
     def plan(self) -> CommitPlan:
         request, head = self._request, self._head
         files, restaged = self._list_files()
+        self._require_addable(files)
         taken = branches.list_taken_names(self._git)
 
         # The hook applies HEAD's rules, so the lock files that need new ones follow in a second commit.
@@ -139,6 +142,17 @@ class _Planner:
                 status = _get_status(is_new=is_new, exists=bool(version))
                 files[name] = CommitFile(name=name, status=status, staging=staging, version=version)
         return [files[name] for name in sorted(files)], tuple(restaged)
+
+    def _require_addable(self, files: Sequence[CommitFile]) -> None:
+        """The review has read the file on disk. `git add` would skip it, so the commit would have another version."""
+        names = {file.name for file in files if file.staging is Staging.TRACKED}
+        for entry in os.fsdecode(self._git.check_output("ls-files", "-v", "-z", operation=_OPERATION)).split("\0"):
+            tag, _, name = entry.partition(" ")
+            if name in names and (flag := _IGNORING_FLAGS.get(tag)):
+                raise InputError(
+                    f"{name} is edited, but Git ignores the edit because the file is marked as {flag}",
+                    hint=f"to include it, run `git update-index --no-{flag}` on that file. Otherwise, commit with Git",
+                )
 
     def _expand(self, names: Iterable[str]) -> list[str]:
         """A deleted root is named as a whole, but the preview must list each file."""

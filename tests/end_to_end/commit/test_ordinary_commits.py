@@ -132,6 +132,15 @@ class TestRefusals:
         team.git("merge", "--no-ff", "--no-commit", "topic")
         assert find_offer(team).refusal is commit_offer.MERGING
 
+    @pytest.mark.parametrize("flag", ["--assume-unchanged", "--skip-worktree"])
+    def test_edited_file_that_git_would_not_add(self, team, flag):
+        team.lock("dev", "new")
+        team.git("update-index", flag, PROD)
+        assert [file.name for file in plan(team).commits[0].files] == [DEV]
+        team.lock("prod", "new")
+        with pytest.raises(InputError, match=PROD):
+            plan(team)
+
     def test_signed_approvals_need_a_new_signature(self, team):
         team.project.write({APPROVALS: render_approvals(team.project)})
         assert find_offer(team).needs_signature
