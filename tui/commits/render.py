@@ -200,8 +200,8 @@ def _render_steps(progress: Progress, width: int) -> Iterator[Content]:
 def render_commands(plan: CommitPlan, commands: Sequence[Sequence[str]], width: int) -> Iterator[Content]:
     names = summarize_names(plan.unread_files, _MAX_NAMES)
     yield from _render_text(
-        f"This branch changes {names}, which the check does not read. A commit could run that as a hook, "
-        "and a review with a named base never runs the branch's hooks.",
+        f"This branch changes {names}, which a commit hook could run. "
+        "A review with a named base never runs the branch's hooks.",
         width,
     )
     yield _BLANK

@@ -23,17 +23,18 @@ _PLAIN_FILE: Final = "100644"
 
 
 def list_unread_files(repository: Repository, named_base: str) -> tuple[str, ...]:
-    """Return what the branch's commits change apart from the check's inputs. Blocks, and raises GitError."""
+    """Return the files of the branch's commits that a hook could run. Blocks, and raises GitError."""
     start = repository.find_merge_base(repository.resolve_commit(named_base))
     changes = list_committed_changes(repository.git, start.id, "HEAD")
-    return tuple(name for name, change in changes.items() if not _is_input(name, change))
+    return tuple(name for name, change in changes.items() if not _is_harmless(name, change))
 
 
-def _is_input(name: str, change: Change) -> bool:
+def _is_harmless(name: str, change: Change) -> bool:
     # An executable, a symlink or a submodule can be a hook under any name.
     if change.mode != _PLAIN_FILE and not change.is_deleted:
         return False
-    return is_input_name(name)
+    # Terragrunt runs the unit's `run_cmd` even if a hook only validates it.
+    return is_input_name(name) and PurePosixPath(name).name != UNIT_FILE
 
 
 def is_input_name(name: str) -> bool:

@@ -154,7 +154,12 @@ class TestRefusals:
 class TestNamedBase:
     @pytest.mark.parametrize(
         ("name", "mode", "is_unread"),
-        [("dev/outputs.tf", 0o644, False), (".pre-commit-config.yaml", 0o644, True), ("hooks/a.tf", 0o755, True)],
+        [
+            ("dev/outputs.tf", 0o644, False),
+            (".pre-commit-config.yaml", 0o644, True),
+            ("hooks/a.tf", 0o755, True),
+            ("units/terragrunt.hcl", 0o644, True),
+        ],
     )
     def test_branch_that_could_bring_a_hook(self, team, name, mode, is_unread):
         team.git("switch", "--create", "topic")
