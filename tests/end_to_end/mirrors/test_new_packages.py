@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE
-from end_to_end.support.mirrors.company import APPROVALS, NEW, OLD, OPENTOFU_HOST, POLICY, find_codes
+from end_to_end.support.mirrors.company import APPROVALS, NEW, OLD, OPENTOFU_HOST, POLICY, find_codes, zip_again
 from end_to_end.support.mirrors.mirror_settings import configure
 from end_to_end.support.mirrors.office import ADDED, KNOWN, ROOT_FILES, WITHOUT_ORIGIN
 from end_to_end.support.repositories.fix_project import list_codes, list_hints
@@ -376,3 +376,19 @@ class TestCommittedMirror:
         assert_not_written(office, "upgrade", "--all", expected=1)
         office.lock(version=NEW)
         assert "change-new-signer" in find_codes(office.check(expected=1))
+
+
+@pytest.mark.parametrize(("signed_version", "expected"), [(NEW, 3), (OLD, 1)])
+def test_key_file_shows_the_signer_although_the_origin_is_left_out(office, signed_version, expected):
+    office.use(host=OPENTOFU_HOST)
+    key, signature = office.releases[OLD].offered[0], office.releases[signed_version].signature
+    office.releases = {version: replace(release, offered=()) for version, release in office.releases.items()}
+    office.releases[NEW] = replace(office.releases[NEW], signature=signature)
+    pin = f'signing_key "{key.fingerprint}" {{\n public_key = "key.asc"\n providers = ["{office.address}"]\n}}\n'
+    office.project.write({POLICY: pin, "key.asc": key.armor})
+    office.project.commit()
+
+    office.mirrored[NEW][LINUX] = zip_again(office.mirrored[NEW][LINUX])
+    office.lock(version=NEW)
+    codes = find_codes(office.check(BASE, expected=expected))
+    assert ("change-protection-removed" in codes) is (signed_version != NEW)
