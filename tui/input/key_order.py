@@ -7,7 +7,7 @@ can overtake it on that way. Most keys need no wait, and a list is faster if it 
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Any
+from typing import Any, Final
 
 from textual import events
 from textual.app import App
@@ -16,6 +16,8 @@ from textual.dom import DOMNode
 
 from lockwarden.tui.screens.lifecycle import GuardedScreen
 from lockwarden.tui.widgets.filter_line import FilterInput
+
+_FOCUS_KEYS: Final = frozenset({"tab", "shift+tab"})
 
 
 class KeyOrder:
@@ -47,6 +49,9 @@ class KeyOrder:
         screen = self._host.screen
         # Any key can close a dialog, open the mirror's form, or start or end a word that the screen ignores.
         if isinstance(screen, GuardedScreen) and screen.takes_only_keys:
+            return True
+        # Otherwise, a pasted path or fingerprint could land in the previous field, and nothing would be compared.
+        if screen.is_modal and event.key in _FOCUS_KEYS:
             return True
         # Enter, escape, tab and the down arrow end a filter.
         if isinstance(screen.focused, FilterInput):

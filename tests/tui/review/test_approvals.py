@@ -172,6 +172,18 @@ def test_approving_hash_does_not_approve_changed_key() -> None:
     drive(change_app(store), scenario, size=(100, 40))
 
 
+def test_text_that_follows_a_tab_at_once_reaches_the_next_field() -> None:
+    async def scenario(d: Driver) -> None:
+        await d.select_hash(ANVIL.address)
+        await d.press("R")
+        d.hit(*"ours", "tab", "tab", *"dist", "shift+tab", *"2099")
+        await d.settle()
+        values = [d.screen.query_one(f"#{name}", Input).value for name in ("reason", "until", "own-build")]
+        assert values == ["ours", "2099", "dist"]
+
+    drive(change_app(build_change_store()), scenario)
+
+
 def test_hash_is_approved_only_if_it_is_the_named_build(tmp_path) -> None:
     for name in ("other", "same"):
         (tmp_path / name).mkdir()
