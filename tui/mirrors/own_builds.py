@@ -1,6 +1,7 @@
 """Render how the selected packages compare with the user's own archives."""
 
 from collections.abc import Iterator, Sequence
+from typing import Final
 
 from textual.content import Content
 
@@ -13,13 +14,16 @@ from lockwarden.tui.render.prose import wrap_hanging
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.screens.own_build_form import MARKS
 
+_MAX_NAMED: Final = 3
+"""A longer list would push the differences of the approved packages out of the dialog."""
+
 
 def render_own_builds(
     packages: Sequence[MirrorPackage], builds: OwnBuilds, diffs: PackageDiffs, width: int
 ) -> Iterator[Content]:
-    """Name every package under its mark. Those that will be left out come first."""
-    for is_kept in (False, True):
-        for match, (glyph, label, style) in MARKS.items():
+    """Count the packages under each mark. Those that differ come first, and are always named."""
+    for match, (glyph, label, style) in MARKS.items():
+        for is_kept in (True, False):
             marked = [
                 package
                 for package in packages
@@ -30,7 +34,9 @@ def render_own_builds(
             effect = ", so left out"
             if is_kept:
                 effect = "" if match is BuildMatch.SAME else ", but with the publisher's executable"
-            text = render_plain(f"{len(marked):,} {label}{effect}", style) + render_plain(f": {_name(marked)}")
+            text = render_plain(f"{len(marked):,} {label}{effect}", style)
+            if match is BuildMatch.DIFFERENT or len(marked) <= _MAX_NAMED:
+                text += render_plain(f": {_name(marked)}")
             yield from wrap_hanging(render_plain(f"{glyph} ", style), text, width)
 
 

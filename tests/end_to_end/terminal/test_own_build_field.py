@@ -5,7 +5,7 @@ from zipfile import ZipFile
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
-from end_to_end.support.mirrors.company import OLD
+from end_to_end.support.mirrors.company import OLD, zip_again
 from end_to_end.support.tui.company_review import open_review
 from end_to_end.support.tui.hint_following import confirm
 from fakes.git_commands import name_the_user_ada
@@ -76,3 +76,32 @@ def test_only_the_same_executable_is_approved(mirror, tmp_path_factory):
     open_review(mirror, scenario)
     approvals = (mirror.project.directory / ".lockwarden/approvals.hcl").read_text()
     assert [platform for platform in PATCHED if served[platform].h1 in approvals] == [LINUX]
+
+
+def test_long_lists_do_not_hide_a_different_package_that_stays_selected(compared_mirror, tmp_path_factory):
+    mirror, dist = compared_mirror, tmp_path_factory.mktemp("dist")
+    published = mirror.releases[OLD].packages
+    mirror.patch(*published)
+    write_build(dist, LINUX, mirror.packages[OLD][LINUX].archive)
+    write_build(dist, WINDOWS, mirror.packages[OLD][WINDOWS].archive)
+    # The mirror has lost the patch for Windows.
+    mirror.packages[OLD][WINDOWS] = zip_again(published[WINDOWS])
+    mirror.serve()
+    mirror.lock(platforms=published)
+    mirror.project.commit()
+    name_the_user_ada(mirror.project.directory)
+
+    async def scenario(d):
+        await d.press("C")
+        await d.fill(mirror.source)
+        await d.press("enter")
+        await d.settle()
+        await d.press("A", "a", "tab", "tab")
+        await d.fill(str(dist))
+        await d.settle()
+        marks = ("1 different from your build, but", "12 not compared", "1 same as", "1 has another executable")
+        positions = [d.text.find(mark) for mark in marks]
+        assert -1 not in positions
+        assert positions == sorted(positions)
+
+    open_review(mirror, scenario)
