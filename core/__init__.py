@@ -17,7 +17,7 @@ Start reading at `run_check` in `commands/check/run.py`. Each package's docstrin
 whole commands. `docs/architecture.md` has the layers and the design decisions.
 """
 
-__version__ = "0.21.0.dev0"
+__version__ = "0.21.0"
 """The single source of the version for packaging and reports. Ends in `.dev0` between releases."""
 
 MANUAL_URL = ""
